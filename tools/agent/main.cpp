@@ -16,7 +16,9 @@ int main(int argc, char** argv) {
         auto parsed = follow_command_line({argv, argv + argc});
         auto* const options = std::get_if<Options>(&parsed);
         code = options != nullptr ? run_agent(std::move(*options)) : std::get<ExitCode>(parsed);
-    } catch (const std::bad_alloc&) {  // the node and the other threads survive this by themselves
+    } catch (const std::bad_alloc&) {
+        // Only the main thread gets here; the node and the other threads survive a failed
+        // allocation.
         complain("out of memory");
     } catch (const std::exception& error) {
         complain(error.what());

@@ -52,7 +52,8 @@ void ask_agents(std::uint16_t port, Duration timeout, std::vector<tools::Observe
         SocketAddress address = member.address;
         address.port = port;
         asio::co_spawn(io, ask_for_drops(io, address, member.buffer_drops),
-                       [](const std::exception_ptr&) {});  // most members have no such agent
+                       // Errors are ignored, because most members have no agent at this port.
+                       [](const std::exception_ptr&) {});
     }
     io.run_for(timeout);
 }

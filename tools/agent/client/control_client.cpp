@@ -17,7 +17,9 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::chrono::seconds leave_timeout{20};  // the agent ends itself earlier
+// How long to wait for a leaving agent to exit. By default, the agent's own limit is shorter,
+// unless it also has to wait for event handlers (see serf_stop_timeout()).
+constexpr std::chrono::seconds leave_timeout{20};
 
 constexpr const char* token_variable = "MEMBERLIST_HTTP_TOKEN";
 
@@ -40,7 +42,7 @@ Result<serf::rpc::Socket> connect_over_tcp(const std::string& address) {
                                           "; does the agent run with --http?"};
 }
 
-// Fills in what the command line leaves open.
+// Fills in the control socket or the HTTP token if the command line does not give it.
 Result<void> complete_address(AgentAddress& agent) {
     if (!agent.http.empty() && !agent.socket.empty())
         return Error{Errc::invalid_argument, "--control cannot be used together with --http"};
@@ -124,7 +126,8 @@ Result<Json> answer_of(const AgentAddress& agent, const Command& command, const 
 
 // Prints the data of server-sent events, a line each, until the agent ends.
 Result<void> print_stream(const AgentAddress& agent, const Command& command, const Json& arguments) {
-    std::string rest;  // also keeps a refusal, which has no empty line
+    // Text that is not printed yet. An error answer has no empty line, so it stays here whole.
+    std::string rest;
     return receive_answer(agent, command, arguments, rest, [&] {
         for (std::size_t end = rest.find("\n\n"); end != rest.npos; end = rest.find("\n\n")) {
             constexpr std::string_view prefix = "data: ";
@@ -184,7 +187,7 @@ Result<void> run_from_client(const Command& command, const Json& arguments, Agen
     if (command.postscript != nullptr && !as_json) {
         if (const std::string line = command.postscript(call, arguments); !line.empty()) print_note(line);
     }
-    // So that a script may start the next agent on the same port.
+    // Wait until the agent has exited, so that a script can start the next one on the same port.
     if (command.ends_agent && !wait_for_agent_to_end(agent))
         return Error{Errc::timed_out, "the agent has not stopped yet"};
     return {};

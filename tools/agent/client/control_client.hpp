@@ -9,9 +9,12 @@
 namespace memberlist::agent {
 
 struct AgentAddress {
-    std::string socket;  ///< Empty: that of the only agent that is running.
-    std::string http;    ///< HOST:PORT, which is used instead; or empty.
-    std::string token;   ///< For `http`. Empty: that in MEMBERLIST_HTTP_TOKEN, if any.
+    /// The control socket's path. If empty, the socket of the only running agent is used.
+    std::string socket;
+    /// The HOST:PORT of an agent's HTTP server, to use instead of the socket. May be empty.
+    std::string http;
+    /// The bearer token for `http`. If empty, MEMBERLIST_HTTP_TOKEN is used, if it is set.
+    std::string token;
 };
 
 // Adds the options that choose the agent, in this group of the help.

@@ -30,7 +30,7 @@ struct DoctorOptions {
     tools::Security security;
     tools::RouteOptions route;
     std::optional<std::size_t> packet_bytes;
-    std::string control;          // empty: not given
+    std::string control;          // The path from --control; empty if the option is not given.
     std::uint16_t http_port = 0;  // 0: remote agents are not asked
     std::optional<Duration> heartbeat_timeout;
     bool as_json = false;
@@ -87,7 +87,7 @@ void add_options(CLI::App& app, DoctorOptions& options) {
            "Control socket of the agent whose address, keys and label to use (default: without TARGET, "
            "that of the only agent running)")
         ->type_name("PATH");
-    // The other commands take it.
+    // The other commands accept --http, so this hidden option explains why the doctor does not.
     app.add_option("--http")->group("")->check([](const std::string&) {
         return "HTTP gives out no keys. Pass --control, or a member's address with its key and label";
     });
@@ -95,8 +95,9 @@ void add_options(CLI::App& app, DoctorOptions& options) {
                          "Label of the cluster, at most 255 bytes (default: none)");
     add_route_options(app, options.route);
     app.get_option("--transport")->each([&](const std::string&) { options.has_transport = true; });
-    // The running agent's keys come before the variable, whose key a rotation may have replaced.
-    // Besides, CLI11 would read it even for other subcommands.
+    // Stop CLI11 from reading the key's environment variable. The running agent's keys take
+    // precedence, because a rotation may have replaced the variable's key. Besides, CLI11 would
+    // read the variable even for other subcommands.
     app.get_option("--encrypt")->envname("");
     add_number(
         app, "--sample", "N", {1, 400}, [&](std::uint64_t most) { options.observe.members_max = most; },
@@ -156,7 +157,8 @@ void complete_route(const tools::RouteOptions& of_agent, DoctorOptions& options)
     }
 }
 
-// Takes from the running agent what the command line leaves open.
+// Asks the running agent for the settings that the command line does not give: the target, packet
+// size, transport, label and keys.
 Result<void> complete_from_agent(DoctorOptions& options) {
     const auto access = ask_for_access(options.control);
     if (!access)
@@ -194,7 +196,8 @@ Result<void> complete_from_environment(DoctorOptions& options) {
     return {};
 }
 
-// Our connections to a member on this host bypass its firewall, and no member dials it for us.
+// Says so if the firewall of a member on this host was not tested. The doctor's own connections to
+// that member bypass the firewall, and it cannot have another member connect instead.
 void note_untested_firewall(const tools::Observations& seen) {
     const auto local = std::ranges::find_if(seen.members, &tools::ObservedMember::is_on_this_host);
     if (local == seen.members.end() || tools::outward_addresses(seen).empty()) return;

@@ -9,9 +9,10 @@ class App;
 
 namespace memberlist::agent {
 
-// Adds the doctor's options and manual to `subcommand`. If the parser chooses it, call the result
-// while the parser still exists. That returns the exit code: 0 without findings, 1 if there are
-// only warnings, 2 if there are errors, no agent answers or the output was lost.
+// Adds the doctor's options and manual to `subcommand`. If the parser chooses the subcommand, call
+// the returned function while the parser still exists. The function runs the doctor and returns the
+// exit code: 0 without findings, 1 if there are only warnings, 2 if there are errors, no agent
+// answers or the output was lost.
 std::function<int()> add_doctor_command(CLI::App& subcommand);
 
 }  // namespace memberlist::agent

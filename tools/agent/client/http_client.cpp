@@ -21,7 +21,7 @@ namespace {
 
 constexpr timeval answer_timeout{.tv_sec = 60, .tv_usec = 0};
 
-// The socket is closed if nobody listens there.
+// Connects to the Unix socket at `path`. Returns a closed socket if nobody listens there.
 serf::rpc::Socket connect_to(const std::string& path) {
     serf::rpc::Socket socket(os::open_socket(AF_UNIX, SOCK_STREAM));
     sockaddr_un address{};
@@ -38,16 +38,19 @@ bool receive(const serf::rpc::Socket& socket, std::string& text) {
     ssize_t size = 0;
     do {
         size = ::recv(socket.descriptor(), part.data(), part.size(), 0);
-    } while (size < 0 && errno == EINTR);  // also when the process is stopped and continued
+        // EINTR also occurs when the process is stopped and continued.
+    } while (size < 0 && errno == EINTR);
     if (size > 0) text.append(part.data(), static_cast<std::size_t>(size));
     return size > 0;
 }
 
-// Returns the status. nullopt: the answer is malformed or ends early, or `on_part` returned false.
+// Reads an HTTP response and returns its status, or nullopt if the response is malformed or ends
+// early, or if `on_part` returned false.
 std::optional<int> read_answer(const serf::rpc::Socket& socket, FunctionRef<bool(std::string_view)> on_part) {
     namespace http = boost::beast::http;
     http::response_parser<http::basic_dynamic_body<boost::beast::flat_buffer>> parser;
-    parser.body_limit(std::numeric_limits<std::uint64_t>::max());  // Beast 1.74 takes none for 0
+    // Allow any size. Beast 1.74 would treat a limit of `boost::none` as 0.
+    parser.body_limit(std::numeric_limits<std::uint64_t>::max());
     auto& body = parser.get().body();
     for (std::string held; !parser.is_done(); body.clear()) {
         boost::beast::error_code error = http::error::need_more;
@@ -79,7 +82,8 @@ Result<int> ask_agent_on(const ConnectedAgent& agent, std::string_view method, s
     if (!body.empty())
         request +=
             "Content-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
-    // If this fails, there may be an answer that says why.
+    // Ignore a failed send: the agent may already have sent an answer that says why it stopped
+    // reading.
     agent.socket.send(as_bytes(request + "\r\n" + std::string(body)));
     const auto status = read_answer(agent.socket, on_part);
     if (!status)

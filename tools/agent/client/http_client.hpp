@@ -20,12 +20,12 @@ Result<int> ask_agent_at(const std::string& socket, std::string_view method, std
 
 struct ConnectedAgent {
     const serf::rpc::Socket& socket;
-    std::string name;  ///< For errors.
+    std::string name;  ///< The agent's socket path or address, for error messages.
     std::string host = "localhost";
-    std::string token = {};  ///< Empty: none.
+    std::string token = {};  ///< The bearer token to send; empty for none.
 };
 
-// The same on a socket that is connected, also over TCP.
+// Like ask_agent_at(), but on a socket that is already connected, which may be a TCP socket.
 Result<int> ask_agent_on(const ConnectedAgent& agent, std::string_view method, std::string_view target,
                          std::string_view body, FunctionRef<bool(std::string_view part)> on_part);
 

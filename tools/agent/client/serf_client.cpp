@@ -10,7 +10,7 @@ namespace memberlist::agent {
 
 namespace {
 
-// Go's agent writes several errors on lines of their own.
+// Go's agent lists several errors on separate lines. Joins them into one line.
 std::string on_one_line(std::string text) {
     re2::RE2::GlobalReplace(&text, "\\n+$", "");
     re2::RE2::GlobalReplace(&text, "occurred:\\n\\t\\* ", "occurred: ");
@@ -27,7 +27,8 @@ void add_rpc_address(CLI::App& app, RpcAddress& agent) {
     CLI::Option* const key = app.add_option("--rpc-auth", agent.key, "Key for the agent's RPC")
                                  ->type_name("KEY")
                                  ->envname("SERF_RPC_AUTH");
-    // A file of variables from Windows leaves a CR in each.
+    // Trim a key that comes from the environment: an environment file written on Windows leaves a
+    // carriage return in each value.
     key->transform([](const std::string& text) {
         const char* const variable = std::getenv("SERF_RPC_AUTH");
         return variable != nullptr && text == variable ? std::string(trimmed(text)) : text;
@@ -57,7 +58,7 @@ Result<void> run_over_rpc(const Command& command, const Json& arguments, const R
     }
     if (answer.error().code != Errc::stream_closed)
         return Error{Errc::remote_error, on_one_line(answer.error().message())};
-    // That is how Go's agent refuses arguments, for example a malformed expression.
+    // Go's agent refuses bad arguments, such as a malformed expression, by closing the connection.
     if (command.follow == nullptr || !client)
         return Error{Errc::stream_closed,
                      "the agent closed the connection; it may not accept these arguments"};

@@ -28,8 +28,9 @@ struct Typed {
     std::map<const CLI::App*, std::function<ExitCode()>> runs;
 };
 
-// At "--", CLI11 leaves a command whose positional arguments all have a value, even if the last one
-// takes more. A further one, which never gets a value, keeps it there.
+// Makes a list of positional arguments continue after "--". At "--", CLI11 leaves a subcommand
+// whose positional arguments all have a value, even if the last one accepts more. A further, hidden
+// argument that never gets a value keeps the parser in the subcommand.
 void continue_list_after_dashes(CLI::App& command) { command.add_option("more")->group(""); }
 
 // The field `value_base64` of JSON is the option --value-base64.
@@ -38,7 +39,8 @@ std::string option_for_field(std::string field) {
     return "--" + field;
 }
 
-// `needs`: what the help says. `is_for_json`: whether the value has to be UTF-8.
+// Adds `argument` to the command's parser, which stores its value in `given`. `needs` decides
+// whether the help begins with "With --serf". If `is_for_json`, the value has to be UTF-8.
 void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool is_for_json, Json& given) {
     const std::string name(argument.name);
     const std::string help = help_with(needs, argument.help);
@@ -92,7 +94,8 @@ ExitCode run_typed(const std::vector<Argument>& arguments, Json& given, Function
     return done ? ExitCode::success : ExitCode::failure;
 }
 
-// The parser cannot require an argument NAME that may be given as --NAME-base64 instead.
+// Returns the name of an argument that was given neither as NAME nor as --NAME-base64. CLI11 cannot
+// require an argument that has two such forms.
 std::optional<std::string> missing_in_both_forms(const Command& command, const Json& given) {
     constexpr std::string_view suffix = "_base64";
     for (const Argument& argument : command.arguments) {
@@ -106,7 +109,8 @@ std::optional<std::string> missing_in_both_forms(const Command& command, const J
 void add_own_command(CLI::App& app, const Command& command, Typed& typed) {
     for (const Argument& argument : command.arguments)
         add_argument(app, argument, argument.needs, true, typed.arguments);
-    const char* const group = command.needs == Needs::nothing ? "" : shared_options;  // "" hides
+    // CLI11 hides the options of the group "" from the help.
+    const char* const group = command.needs == Needs::nothing ? "" : shared_options;
     add_agent_address(app, group, typed.agent);
     for (const char* const name : {"--control", "--http"}) {
         app.get_option(name)->each([outer = app.get_parent(), name](const std::string&) {
@@ -157,7 +161,9 @@ void add_doctor(CLI::App& doctor, Typed& typed) {
                             "Print the version and exit");
 }
 
-// Called when the parser reaches a command. Keeps the options of a new agent out of it.
+// Called when the parser reaches a subcommand. The options of `root` are for starting an agent, so
+// they stop reading the environment. An option typed before the subcommand is moved to the
+// subcommand, or refused if the subcommand has no such option.
 void take_over(CLI::App& root, CLI::App& command) {
     // After "--", CLI11 parses a command without listing it, and an agent would start.
     if (root.get_subcommands().empty()) throw CLI::ValidationError("a command must come before --");
@@ -165,7 +171,8 @@ void take_over(CLI::App& root, CLI::App& command) {
         option->envname("");
         if (option == root.get_version_ptr()) continue;
         if (option->count() > 0) {
-            const std::string name = "--" + option->get_single_name();  // also if it is hidden
+            // Unlike get_name(), get_single_name() also works for a hidden option.
+            const std::string name = "--" + option->get_single_name();
             CLI::Option* const own = command.get_option_no_throw(name);
             if (own == nullptr)
                 throw CLI::ValidationError("the command " + command.get_name() + " has no option " + name);
@@ -187,7 +194,8 @@ const CLI::App* chosen_in(const CLI::App& app) {
 std::function<ExitCode()> add_subcommands(CLI::App& app) {
     const auto typed = std::make_shared<Typed>();
     app.require_subcommand(0, 1);
-    const auto refuse_json = [&app] {  // a misspelled command gets its own error
+    // If words are left over, the command is misspelled, and gets its own error instead.
+    const auto refuse_json = [&app] {
         if (app.remaining_size() == 0) throw CLI::ValidationError("--json needs a command, such as members");
     };
     app.add_flag_callback("--json", refuse_json)->group("");
@@ -200,7 +208,9 @@ std::function<ExitCode()> add_subcommands(CLI::App& app) {
         }
         if (own.get_parent() != &app) continue;
         own.preparse_callback([&app, &own](std::size_t) { take_over(app, own); });
-        own.parse_complete_callback([] {});  // so it reads the environment only if it is chosen
+        // With this callback set, CLI11 reads the subcommand's environment variables only if the
+        // subcommand is chosen.
+        own.parse_complete_callback([] {});
     }
     return [&app, typed] { return typed->runs.at(chosen_in(app))(); };
 }

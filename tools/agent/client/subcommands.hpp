@@ -1,4 +1,4 @@
-// The commands of the table on the command line: memberlist-agent COMMAND.
+// Makes each row of the command table a subcommand: memberlist-agent COMMAND.
 #pragma once
 
 #include <CLI/CLI.hpp>

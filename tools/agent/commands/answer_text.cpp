@@ -18,9 +18,11 @@ namespace {
 
 constexpr std::size_t cell_bytes_max = 64;
 
-// Tags and the answers to a query are what the user has asked for, and the protocol limits them.
+// Returns how many bytes a cell of this column may show. Tags and query answers are not cut,
+// because the user has asked for them, and the protocol limits their size.
 std::size_t cell_bytes(const std::string& column) {
-    if (column == "note") return message_bytes_shown;  // a check's result follows its URL
+    // A note needs more room, because a service check's result comes after its URL.
+    if (column == "note") return message_bytes_shown;
     return column == "tags" || column == "answer" ? std::numeric_limits<std::uint16_t>::max()
                                                   : cell_bytes_max;
 }
@@ -56,7 +58,8 @@ bool is_table(const Json& value) {
 std::string cell_of(const Json& row, const std::string& column) {
     const Json value = row.value(column, Json(""));
     const std::size_t limit = cell_bytes(column);
-    // The size after a cut is that of the bytes, not that of their encoding.
+    // When a hex or base64 field is cut, show the size of the decoded bytes, not of the encoded
+    // text.
     if (const auto bytes = decoded_field(row, column)) {
         const auto& text = value.get_ref<const std::string&>();
         if (text.size() > limit)
@@ -92,7 +95,8 @@ void add_list(const std::string& name, const Json& values, std::vector<std::stri
         lines.push_back("  " + shown(value, message_bytes_shown, TextForm::sentence));
 }
 
-// The parser's own way to limit this takes a time that is quadratic in the number of members.
+// Whether the JSON is nested at most eight levels deep. Checking the depth with the parser's own
+// callback would take time quadratic in the number of members.
 bool has_few_levels(std::string_view json) {
     constexpr int levels_max = 8;
     int levels = 0;

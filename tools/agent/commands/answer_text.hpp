@@ -1,4 +1,4 @@
-// The answers of the control socket, for people.
+// Formats the agent's JSON answers as text for people.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace memberlist::agent {
 // missing value is "-". Bytes that are not UTF-8 are shown as they were before JSON replaced them.
 std::vector<std::string> answer_lines(const Json& answer);
 
-// That function, or a command's own.
+// Turns an answer into lines of text: answer_lines(), or a command's own function.
 using PrintAnswer = std::vector<std::string> (*)(const Json& answer);
 
 // The value as one line of JSON. Bytes that are not UTF-8, for example in tags, are replaced.

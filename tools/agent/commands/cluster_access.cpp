@@ -43,7 +43,8 @@ std::function<Result<nlohmann::ordered_json>()> offer_cluster_access(const Membe
                                     {"tls_verify_names", route.tls.verifies_names}};
     for (const tools::TlsOption& option : tools::tls_options) {
         std::string value = route.tls.*option.field;
-        std::error_code ignored;  // doctor runs in another folder
+        // Send absolute paths, because the doctor runs in another working directory.
+        std::error_code ignored;
         if (!value.empty() && option.names_file()) value = std::filesystem::absolute(value, ignored);
         settings["tls"].push_back(to_base64(as_bytes(value)));
     }
@@ -73,7 +74,9 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         ClusterAccess access{.address = fields.at("address").get<std::string>(), .frame = {}};
         access.unjoined_seeds = fields.value("unjoined_seeds", std::vector<std::string>());
         access.frame.label = as_text(*label);
-        // The doctor must understand the agent as well as its peers, and be understood by both.
+        // Accept plaintext unless the agent enforces encryption in both directions, and encrypt if
+        // it does so in either. The doctor must understand the agent and its peers, and be
+        // understood by both.
         const bool incoming = fields.at("verify_incoming").get<bool>();
         const bool outgoing = fields.at("verify_outgoing").get<bool>();
         access.frame.verify_incoming = incoming && outgoing;
@@ -84,7 +87,7 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         access.route.framing = *framing;
         access.route.tls.verifies_clients = fields.value("tls_verify_clients", true);
         access.route.tls.verifies_names = fields.value("tls_verify_names", true);
-        // An older agent has fewer.
+        // An older agent sends fewer TLS options than we know.
         const std::size_t files = access.route.framing ? fields.at("tls").size() : 0;
         for (std::size_t i = 0; i < std::min(files, tools::tls_options.size()); ++i) {
             const auto value = parse_base64(fields.at("tls").at(i).get<std::string>());
@@ -98,7 +101,8 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         }
         if (!ring->empty()) access.frame.keyring = ring;
         return access;
-    } catch (const nlohmann::ordered_json::exception&) {  // its text may quote a key
+    } catch (const nlohmann::ordered_json::exception&) {
+        // Do not pass on the exception's text, which may quote a key.
         return unusable;
     }
 }

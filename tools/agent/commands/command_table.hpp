@@ -27,7 +27,7 @@ enum class Arg {
     several,  ///< One or more; a list in JSON.
     key,      ///< A required secret, which is read from standard input if it is "-".
     option,   ///< --NAME VALUE
-    options,  ///< The same, repeatable; a list in JSON.
+    options,  ///< --NAME VALUE, which may be repeated; a list in JSON.
     flag,     ///< --NAME or --NAME=false
 };
 
@@ -36,8 +36,9 @@ struct Argument {
     Arg form;
     std::string_view help;
     Needs needs = Needs::agent;
-    std::string_view value = "VALUE";  ///< Of an option, in the help.
-    /// For arguments that no agent checks. Returns what is wrong with `text`, or nothing.
+    std::string_view value = "VALUE";  ///< The placeholder for an option's value in the help.
+    /// Validates, on the command line, an argument that no agent will check. Returns what is wrong
+    /// with `text`, or an empty string.
     std::string (*check)(const std::string& text) = nullptr;
 
     bool is_required() const { return form == Arg::required || form == Arg::several || form == Arg::key; }
@@ -49,25 +50,27 @@ using CallAgent = std::function<Result<Json>(const std::string& command, const J
 
 // `memberlist-agent serf COMMAND`: the command for any Serf agent, over its RPC.
 struct SerfClientCommand {
-    /// An answer with the field `error` is printed without it, and then the command fails.
+    /// Runs the command over the RPC. If the answer has the field `error`, the other fields are
+    /// printed, and then the command fails.
     Result<Json> (*ask)(serf::RpcClient& agent, const Json& arguments) = nullptr;
-    std::optional<std::vector<Argument>> arguments = {};  ///< If they are not those of the row.
-    std::string_view help = {};                           ///< If it is not that of the row.
+    std::optional<std::vector<Argument>> arguments = {};  ///< Replaces Command::arguments, if set.
+    std::string_view help = {};                           ///< Replaces Command::help, unless empty.
 };
 
 struct RpcRequest {
-    CommandContext& node;  ///< With a Serf.
+    CommandContext& node;  ///< Its field `serf` is always set.
     const rpc::Value& body;
     rpc::AddressForm addresses;
 };
 
 struct RpcAnswer {
-    std::string error;  ///< Empty: none.
-    rpc::Value body;    ///< Null: the command has none.
+    std::string error;  ///< Empty on success.
+    rpc::Value body;    ///< Null if the command's reply has no body.
 };
 
 // A request of Serf's clients, which expect Serf's names, fields and error texts (Go:
-// cmd/serf/command/agent/ipc.go). Those that need the connection's state are in RpcSession.
+// cmd/serf/command/agent/ipc.go). Requests that need the connection's state are handled by
+// RpcSession instead.
 struct RpcCommand {
     std::string_view name;
     /// The fields of the request's body, in Go's order. Empty: no body follows the header.
@@ -79,39 +82,49 @@ struct Command {
     enum class Cost { constant, per_member };
     enum class Parser { arguments, doctor, serf_client };
 
-    std::string_view name;        ///< As typed: "keys use". The row of "keys" comes first.
-    std::string_view topic = {};  ///< Groups the help: "Members". Set by commands().
+    /// The name as typed, such as "keys use". The row of its parent, "keys", must come first.
+    std::string_view name;
+    /// The heading under which the help lists the command, such as "Members". Set by commands().
+    std::string_view topic = {};
     std::string_view help;
     std::vector<Argument> arguments = {};
     Needs needs = Needs::agent;
 
     // --- in the agent ---
-    bool changes = false;     ///< POST instead of GET. On TCP, it needs permission.
-    bool is_private = false;  ///< It needs permission although it changes nothing.
+    /// Whether the command changes something. It then uses POST instead of GET, and needs
+    /// permission over TCP.
+    bool changes = false;
+    bool is_private = false;  ///< Whether the command needs permission although it changes nothing.
     /// `per_member`: the answer has an entry for each member, and waits for no other node.
     Cost cost = Cost::constant;
-    std::string_view other_path = {};  ///< Besides path(). It may end with an argument: "{name}".
-    Errc not_found = Errc::ok;         ///< A further error that has the status 404.
+    /// A second HTTP path, besides path(). It may end with an argument, such as "{name}".
+    std::string_view other_path = {};
+    /// A further error code that this command reports with the HTTP status 404.
+    Errc not_found = Errc::ok;
     /// Runs on any thread and may block. Receives the arguments by name; they have been checked.
     Result<Json> (*run)(CommandContext& node, const Json& arguments) = nullptr;
-    /// Instead of `run`, for a stream. The arguments are texts, and there may be unknown ones.
+    /// Set instead of `run` if the answer is a stream. The arguments have not been checked, so
+    /// there may be unknown ones.
     Result<NextMessages> (*follow)(CommandContext& node, const Json& arguments) = nullptr;
     std::vector<RpcCommand> rpc = {};
 
     // --- on the command line ---
-    Parser parser = Parser::arguments;  ///< The others have options and commands of their own.
-    /// Instead of `run`, for a command that the agent does not have. Prints its own lines.
+    /// The parsers other than `arguments` define their own options and subcommands.
+    Parser parser = Parser::arguments;
+    /// Set instead of `run` if the command runs in the client instead of the agent. Prints its own
+    /// lines.
     Result<void> (*run_in_client)(const CallAgent& call, const Json& arguments) = nullptr;
     PrintAnswer print = answer_lines;
     PrintAnswer notes = nullptr;  ///< Remarks about the answer, for standard error.
-    /// Returns a last note that needs another request, or nothing. Not with --json.
+    /// Returns a closing note that needs another request to the agent, or an empty string. Not
+    /// called with --json.
     std::string (*postscript)(const CallAgent& call, const Json& arguments) = nullptr;
     bool ends_agent = false;  ///< The client waits until the agent has stopped.
     SerfClientCommand serf_client = {};
 
-    // "/v1/keys/use"
+    // Returns the command's HTTP path, such as "/v1/keys/use".
     std::string path() const;
-    // That and `other_path`; empty if the agent does not have the command.
+    // Returns path() and `other_path`, or an empty list if the agent does not serve the command.
     std::vector<std::string> paths() const;
 };
 
@@ -121,7 +134,8 @@ const Command* find_command(std::string_view name);
 // Whether a GET of this path needs permission.
 bool is_private_path(std::string_view path);
 
-// The help of a command or an argument, beginning with "With --serf: " if it needs that.
+// The help of a command or an argument, beginning with "With --serf: " if it needs an agent that
+// runs with --serf.
 std::string help_with(Needs needs, std::string_view help);
 
 // Checks `arguments`, a JSON object, and calls `command.run`.
@@ -130,7 +144,7 @@ std::string help_with(Needs needs, std::string_view help);
 // - Any error of the command.
 Result<Json> run(const Command& command, CommandContext& node, const Json& arguments);
 
-// --- for the files of the subjects ---------------------------------------------------------------
+// --- for the files that define commands, one file per subject ------------------------------------
 
 std::vector<Command> member_commands();
 std::vector<Command> joining_commands();
@@ -147,7 +161,8 @@ std::vector<Command> diagnosis_commands();
 std::string text_in(const Json& arguments, const char* name);
 std::vector<std::string> texts_in(const Json& arguments, const char* name);
 
-// Error: `invalid_argument`, with CommandContext::why_no_topics.
+// Fails with `invalid_argument` if the node may not send on topics. The message comes from
+// CommandContext::why_no_topics.
 Result<void> check_topics(const CommandContext& node);
 
 // Returns the answer {`what`: true}, or the error.

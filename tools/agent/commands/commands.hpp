@@ -25,27 +25,32 @@ using Json = nlohmann::ordered_json;
 // The node that the commands control, and what belongs to it.
 struct CommandContext {
     Memberlist list;
-    std::shared_ptr<Keyring> keyring;             ///< Null without encryption.
-    std::optional<serf::Serf> serf = {};          ///< With --serf.
-    std::string tags_file = {};                   ///< With --tags-file.
-    bool is_in_consul = false;                    ///< With --consul.
-    std::optional<std::uint16_t> seed_port = {};  ///< The default of its transport.
+    std::shared_ptr<Keyring> keyring;     ///< Null without encryption.
+    std::optional<serf::Serf> serf = {};  ///< Set only with --serf.
+    /// The path from --tags-file; empty without that option.
+    std::string tags_file = {};
+    bool is_in_consul = false;  ///< Whether the agent runs with --consul.
+    /// The port for seeds that name none, if the node's transport has its own default.
+    std::optional<std::uint16_t> seed_port = {};
     /// Returns the handlers of --event-handler, which SIGHUP may change.
     std::function<std::vector<EventHandler>()> handlers = [] { return std::vector<EventHandler>(); };
-    LogHistory* log = nullptr;            ///< With --serf.
-    EventFeed* events = nullptr;          ///< For clients that follow events.
-    PeerObservations* peers = nullptr;    ///< For the command `details`.
-    PeerList* peer_list = nullptr;        ///< For the command `compare`.
-    CollectedMetrics* metrics = nullptr;  ///< For GET /metrics, besides those of `list`.
-    std::string metrics_prefix = {};      ///< With --metrics-prefix.
-    /// Returns why the node does not take part in its cluster, or an empty text. Null: it does.
+    LogHistory* log = nullptr;          ///< The latest log lines. Set only with --serf.
+    EventFeed* events = nullptr;        ///< For clients that follow events.
+    PeerObservations* peers = nullptr;  ///< For the command `details`.
+    PeerList* peer_list = nullptr;      ///< For the command `compare`.
+    /// Metrics that GET /metrics reports besides those of `list`.
+    CollectedMetrics* metrics = nullptr;
+    std::string metrics_prefix = {};  ///< The value of --metrics-prefix.
+    /// Returns why the node is not ready to take part in its cluster, or an empty text if it is
+    /// ready. If the function is null, the node is always ready.
     std::function<std::string()> why_not_ready = {};
-    /// Returns why the node sends nothing on topics, or an empty text. Null: it may send.
+    /// Returns why the node must not send on topics, or an empty text if it may. If the function is
+    /// null, the node may always send.
     std::function<std::string()> why_no_topics = {};
     /// Answers `doctor`, see cluster_access.hpp. Null except on the control socket.
     std::function<Result<Json>()> cluster_access = {};
     AgentTables* tables = nullptr;      ///< Null with --serf.
-    AgentServices* services = nullptr;  ///< With --service.
+    AgentServices* services = nullptr;  ///< Set only with --service.
 };
 
 }  // namespace memberlist::agent

@@ -17,7 +17,7 @@ struct FieldEncoding {
 constexpr std::array field_encodings{FieldEncoding{"_hex", parse_hex}, FieldEncoding{"_bytes", parse_hex},
                                      FieldEncoding{"_base64", parse_base64}};
 
-// "meta" for "meta_hex"
+// Removes the suffix of the encoding: returns "meta" for "meta_hex".
 std::string plain_field_of(const std::string& field) { return field.substr(0, field.rfind('_')); }
 
 std::optional<Json> decoded_tags(const Json& encoded) {
@@ -30,7 +30,7 @@ std::optional<Json> decoded_tags(const Json& encoded) {
         if (!name || !value) return std::nullopt;
         tags[std::string(as_text(*name))] = as_text(*value);
     }
-    // In place, because a Json also has a conversion of its own to an optional.
+    // Construct the optional in place, because Json has its own conversion to std::optional.
     return std::optional<Json>(std::in_place, std::move(tags));
 }
 

@@ -9,8 +9,8 @@
 
 namespace memberlist::agent {
 
-// The bytes of a field such as `meta_hex`, `name_bytes` or `value_base64`. Absent if the field is
-// no such encoding of another one in `object`.
+// Returns the decoded bytes of a field such as `meta_hex`, `name_bytes` or `value_base64`, or
+// nullopt if `field` is not the encoded form of another field of `object`.
 std::optional<std::string> decoded_field(const Json& object, const std::string& field);
 
 // Returns `object` with the exact bytes in each field that has an encoding beside it. Those

@@ -8,7 +8,7 @@ namespace memberlist::agent {
 
 namespace {
 
-// Go: memberlist.go Join, resolveAddr.
+// Returns Go's error text for a seed that cannot be resolved (Go: memberlist.go Join, resolveAddr).
 std::string unresolved(const std::string& seed, const Error& error) {
     const auto address = HostPort::parse(seed.substr(seed.find('/') + 1));
     const bool is_unknown = address && error.code == Errc::resolve_failed;
@@ -16,7 +16,7 @@ std::string unresolved(const std::string& seed, const Error& error) {
            (is_unknown ? "lookup " + address->host + ": no such host" : error.message());
 }
 
-// Go: memberlist.go Join, and net.OpError.
+// Returns Go's error text for a seed that cannot be reached (Go: memberlist.go Join, net.OpError).
 std::string unreached(const std::string& address, const Error& error) {
     const std::string dial = "dial tcp " + address + ": ";
     std::string reason = error.message();
@@ -46,7 +46,7 @@ std::string join_error(const std::vector<std::string>& seeds, const SeedsTried& 
                                                 : unresolved(seeds.at(i), failure.error));
         }
     }
-    // Go: go-multierror's ListFormatFunc.
+    // This is the format of Go's go-multierror (ListFormatFunc).
     return std::to_string(count) + (count == 1 ? " error" : " errors") + " occurred:" + list + "\n\n";
 }
 

@@ -8,7 +8,8 @@
 
 namespace memberlist::agent {
 
-// `seeds` are as the client gave them. Returns an empty string if any of them was joined.
+// Returns the error text for a join of `seeds`, which are spelled as the client gave them, or an
+// empty string if any seed was joined.
 std::string join_error(const std::vector<std::string>& seeds, const SeedsTried& tried);
 
 }  // namespace memberlist::agent

@@ -80,7 +80,8 @@ Json complete_list(const serf::Serf& serf, const serf::KeyReport& report) {
     return list;
 }
 
-// A member lists only the keys that fit into its answer, and says so in Serf's words.
+// Copies the members' messages into `list`. A member lists only the keys that fit into its answer,
+// and then reports Serf's message "truncated key list".
 void add_messages(const serf::KeyReport& report, Json& list) {
     for (const auto& [member, message] : report.messages) {
         const bool is_truncated = message.starts_with("truncated key list");
@@ -111,7 +112,7 @@ Result<Json> reported(const CommandContext& node, const Result<serf::KeyReport>&
     return list;
 }
 
-// The installed key that `text` names: by its fingerprint, or itself.
+// Returns the installed key that `text` names. `text` is a fingerprint, or the key in base64.
 std::optional<Wiped<Bytes>> find_key(const Keyring& ring, const std::string& text) {
     const auto parsed = parse_key(text);
     const Keys keys(ring.keys());
@@ -129,8 +130,8 @@ std::optional<Wiped<Bytes>> find_key(const serf::KeyReport& report, const std::s
     return std::nullopt;
 }
 
-// The same for a key that any member has. A rotation that was interrupted may have left one at
-// others only.
+// Looks for the key on this node, and then on all members of a Serf cluster. An interrupted
+// rotation may have left a key only on other members.
 std::optional<Wiped<Bytes>> find_key(CommandContext& node, const std::string& text) {
     if (auto ours = find_key(*node.keyring, text)) return ours;
     if (!node.serf) return std::nullopt;
@@ -138,8 +139,8 @@ std::optional<Wiped<Bytes>> find_key(CommandContext& node, const std::string& te
     return report ? find_key(*report, text) : std::nullopt;
 }
 
-// Calls `change` with a key that is installed. `change_everywhere`: the same for all members of a
-// Serf cluster.
+// Applies `change` to this node's keyring, with the installed key that the arguments name. In a
+// Serf cluster, calls `change_everywhere` instead, which does the same on all members.
 template <Result<void> (Keyring::*change)(BytesView), ChangeEverywhere change_everywhere>
 Result<Json> change_key(CommandContext& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
@@ -168,7 +169,8 @@ Result<Json> install_key(CommandContext& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto& text = arguments.at("key").get_ref<const std::string&>();
     auto parsed = parse_key(text);
-    if (!parsed && node.serf) {  // the fingerprint of a key that some members lack
+    // The text may be the fingerprint of a key that only some members have.
+    if (!parsed && node.serf) {
         if (const auto known = find_key(node, text))
             return reported(node, node.serf->install_key(**known), arguments);
     }
@@ -179,7 +181,7 @@ Result<Json> install_key(CommandContext& node, const Json& arguments) {
     return listed(*node.keyring);
 }
 
-// A node's own keys have the primary one first.
+// Prints this node's keys. The first one in the list is the primary key.
 std::vector<std::string> print_own_keys(const Json& keys) {
     if (keys.empty()) return {};
     std::vector<std::string> lines = answer_lines({{"keys of this node", keys}});
@@ -264,21 +266,24 @@ RpcAnswer key_answer(const Result<serf::KeyReport>& result) {
     return {error, rpc::to_value(report)};
 }
 
-// Returns the position at which Go's decoder stops. `text` is not valid base64.
+// Returns the byte position at which Go's base64 decoder would report an error for the invalid
+// `text`.
 std::size_t first_wrong_byte(std::string_view text) {
     constexpr std::string_view digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     const std::size_t end = std::min(text.find_first_not_of(digits), text.size());
     const std::size_t in_group = end % 4;
     if (end == text.size()) return end - in_group;     // the padding is missing
     if (text[end] != '=' || in_group < 2) return end;  // a wrong character, or padding too early
-    if (in_group == 2 && end + 1 == text.size()) return text.size();  // half of the padding
+    // One of the two "=" is missing.
+    if (in_group == 2 && end + 1 == text.size()) return text.size();
     if (in_group == 2 && text[end + 1] != '=') return end;
     return end + 4 - in_group;  // text follows the padding
 }
 
 template <ChangeEverywhere change>
 RpcAnswer serve_key_change(const RpcRequest& request) {
-    if (request.node.is_in_consul) complain(one_pool_warning);  // the answer has no field for it
+    // Log the warning, because Serf's RPC reply has no field for it.
+    if (request.node.is_in_consul) complain(one_pool_warning);
     const std::string text = rpc::text_of(request.body, "Key");
     if (const auto key = parse_base64(text)) return key_answer((serf_in(request.node).*change)(*key));
     return {"illegal base64 data at input byte " + std::to_string(first_wrong_byte(text)),
@@ -330,7 +335,8 @@ std::vector<Command> key_commands() {
          .run_in_client = print_new_key},
         {.name = "keys",
          .help = "List the fingerprints of this node's keys; with --serf, those of all members",
-         .is_private = true,  // with --serf, it asks all members
+         // Needs permission because, with --serf, it sends a query to all members.
+         .is_private = true,
          .run = list_keys,
          .rpc = {{"list-keys", "", serve_keys}},
          .print = print_keys,

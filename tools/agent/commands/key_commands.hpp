@@ -11,7 +11,8 @@ Error not_encrypting();
 
 // The first 16 hexadecimal digits of the key's SHA-256.
 std::string fingerprint(BytesView key);
-// Fails if OpenSSL cannot compute fingerprints. They are all "?" then, and must not choose a key.
+// Fails if OpenSSL cannot compute fingerprints. fingerprint() then returns "?" for every key, so it
+// must not be used to select one.
 Result<void> check_fingerprints();
 
 }  // namespace memberlist::agent

@@ -15,7 +15,8 @@ namespace memberlist::agent {
 
 namespace {
 
-// A key in base64 has another fingerprint than itself.
+// Returns the fingerprint of a key in base64. Any other text is taken to be a fingerprint already,
+// and is returned unchanged.
 std::string fingerprint_of(const std::string& key) {
     const auto bytes = parse_key(key);
     if (!bytes) return key;
@@ -23,7 +24,8 @@ std::string fingerprint_of(const std::string& key) {
     return agent::fingerprint(*secret);
 }
 
-// Asks only the agent. The command `keys` would send a query to all members.
+// Checks that the agent can rotate keys. Uses the command `info`, which asks only the agent; the
+// command `keys` would send a query to all members.
 Result<void> check_may_rotate(const CallAgent& call) {
     const auto info = call("info", Json::object());
     if (!info && info.error().code == Errc::invalid_argument)
@@ -60,7 +62,8 @@ Result<bool> KeyRotation::advance() {
     return remove_old_keys();
 }
 
-// A member with many keys lists only some. The next ones show when those are removed.
+// Works in rounds, because a member with many keys lists only some of them. Its other keys appear
+// once the listed ones are removed.
 Result<bool> KeyRotation::remove_old_keys() {
     constexpr int rounds_max = 16;
     for (int round = 0; round < rounds_max; ++round) {
@@ -114,7 +117,8 @@ bool KeyRotation::everybody_confirms(const std::string& command, const std::stri
     return true;
 }
 
-// Members that have failed count, because they may come back. `step`: what members confirm.
+// Returns whether no member is missing from `answer`, apart from those that have recently confirmed
+// `step`. Failed members count as missing, because they may come back.
 bool KeyRotation::is_complete(const Json& answer, const std::string& step) {
     std::string members;
     for (const Json& name : answer.value("missing", Json::array())) {
@@ -125,7 +129,7 @@ bool KeyRotation::is_complete(const Json& answer, const std::string& step) {
     return members.empty();
 }
 
-// Whether it was reported in this attempt, or in one of the two before.
+// Whether `member` has confirmed `step` in this attempt, or in one of the two before.
 bool KeyRotation::has_confirmed(const std::string& member, const std::string& step) const {
     constexpr unsigned attempts = 3;
     const auto reported = reported_.find(member + ' ' + step);

@@ -1,5 +1,5 @@
-// KeyRotation: gives a Serf cluster a new key, step by step, so that no member is locked out that
-// this agent knows. It does not know members that failed before it started.
+// KeyRotation: gives a Serf cluster a new key, step by step, so that no member known to this agent
+// is locked out. The agent does not know members that failed before it started.
 //
 // All members install the new key, then all encrypt with it, then all remove the others. Each step
 // reports the members that confirm it, and the next one waits until all have. Failed members must
@@ -29,7 +29,7 @@ public:
     // `key`: the new key in base64, or the fingerprint of one that is installed.
     KeyRotation(std::string key, CallAgent call, Report report);
 
-    // Of the new key.
+    // Returns the fingerprint of the new key.
     const std::string& fingerprint() const { return fingerprint_; }
 
     // Runs as many steps as possible. Returns true when the rotation is complete, and false if a
@@ -61,7 +61,8 @@ private:
     const CallAgent call_;
     const Report report_;
     unsigned attempt_ = 0;
-    std::map<std::string, unsigned> reported_;  // by line: the last attempt that had it to report
+    // Maps each progress line to the number of the last attempt that produced it.
+    std::map<std::string, unsigned> reported_;
 };
 
 // The command `keys rotate`. Tries for `wait` seconds, because members may be missing.

@@ -109,7 +109,8 @@ std::vector<std::string> notes_on_members(const Json& answer) {
     return {};
 }
 
-// Names the failed members that the other filters select.
+// Returns a note about the failed members that match the filters in `arguments`. Returns an empty
+// text if there are none, or if the user has asked for a state.
 std::string tell_of_failed(const CallAgent& call, const Json& arguments) {
     if (arguments.contains("state")) return {};
     Json filters = arguments;
@@ -139,7 +140,8 @@ RpcAnswer serve_members(const RpcRequest& request) {
     const auto visited = visit_matching_members(serf_in(request.node), expressions,
                                                 [&](const serf::KnownMember& member) { reply.add(member); });
     if (!visited) return {error_of(visited), {{"Members", rpc::Value::array()}}};
-    return {{}, rpc::Value::binary(reply.finish())};  // RpcSession sends bytes as they are
+    // RpcSession sends a binary value unchanged, as msgpack that is already encoded.
+    return {{}, rpc::Value::binary(reply.finish())};
 }
 
 // --- details: more about the members, for the status page and for diagnosis ----------------------
@@ -179,7 +181,7 @@ Json plain_details(const CommandContext& node) {
     return members;
 }
 
-// Serf knows who is a member, memberlist knows whom it suspects.
+// Combines Serf's list, which says who is a member, with memberlist's, which says who is suspected.
 Json serf_details(const CommandContext& node) {
     const Departures departures = departures_of(node);
     const Members listed = node.list.snapshot();

@@ -23,10 +23,12 @@ private:
     std::string glob_;
 };
 
-// A member's name. One that is not UTF-8 can be given as "hex:" and its bytes in hexadecimal.
+// Reads a member's name from `arguments`. A name that is not UTF-8 can be given as "hex:" followed
+// by its bytes in hexadecimal.
 std::string member_name(const Json& arguments, const char* argument);
 
-// Says that the member has failed or left, and when. Returns `otherwise` if that is not known.
+// Returns an error that says when the member `name` failed or left, or `otherwise` if the agent
+// remembers no such departure.
 Error explain_absence(const CommandContext& node, const std::string& name, Error otherwise);
 
 }  // namespace memberlist::agent

@@ -38,7 +38,8 @@ void MembersReply::add(const serf::KnownMember& member) {
     using msgpack::put;
     using msgpack::put_key;
     constexpr std::size_t fields = 11;
-    constexpr std::size_t other_bytes_max = 256;  // all but the name and the tags
+    // Room for all fields except the name and the tags.
+    constexpr std::size_t other_bytes_max = 256;
     serf::list_tags(member.metadata, tags_);
     std::size_t bytes_max = other_bytes_max + member.name.size();
     for (const auto& [name, value] : tags_) bytes_max += 2 * text_head_bytes_max + name.size() + value.size();

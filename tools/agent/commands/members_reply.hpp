@@ -21,9 +21,11 @@ public:
 
 private:
     serf::rpc::AddressForm addresses_;
-    Bytes members_;  // without the head of their array, whose size depends on `count_`
+    // The encoded members. finish() adds the array header, whose size depends on `count_`.
+    Bytes members_;
     std::size_t count_ = 0;
-    std::vector<serf::TagView> tags_;  // a member, so that its memory is reused
+    // Scratch space for add(), kept here so that its memory is reused.
+    std::vector<serf::TagView> tags_;
 };
 
 }  // namespace memberlist::agent

@@ -24,7 +24,7 @@ Result<Json> send_to_all(CommandContext& node, const Json& arguments) {
                      "queued");
 }
 
-// `sender`: a Serf node, or a client of one.
+// Sends a user event through `sender`, which is a Serf node or an RPC client.
 template <class Sender>
 Result<Json> send_event_with(Sender& sender, const Json& arguments) {
     const std::string payload = text_in(arguments, "payload");
@@ -72,8 +72,9 @@ bool print_serf_event(const serf::Event& event) {
         Json record{{"event", name}};
         record.update(fields);
         record.erase("members");
-        record.erase("id");  // only this connection could use it
-        if (std::holds_alternative<serf::Query>(event)) record.erase("node");  // not in the RPC
+        record.erase("id");  // A query's id is valid only on this RPC connection.
+        // Serf's RPC does not say which node sent a query.
+        if (std::holds_alternative<serf::Query>(event)) record.erase("node");
         tools::print_line(json_text(record));
     }
     return !tools::output_error();

@@ -94,7 +94,8 @@ Result<Json> answer_query(CommandContext& node, const Json& arguments) {
     return when_done(serf_in(node).respond(*query, as_bytes(answer)), "answered");
 }
 
-// `relays`, `timeout`: Serf's RPC has no limits on them.
+// Returns the arguments of `query`. The caller supplies `relays` and `timeout`, because our own
+// command limits their values, and `serf query` does not.
 std::vector<Argument> query_arguments(const Argument& relays, const Argument& timeout) {
     return {
         {"name", Arg::required, "Name of the query"},
@@ -144,7 +145,8 @@ std::vector<Command> query_commands() {
                        {"answer", Arg::required, "The answer"}},
          .needs = Needs::serf,
          .changes = true,
-         .not_found = Errc::timed_out,  // the id is not that of an open query
+         // respond() reports `timed_out` if no open query has this id.
+         .not_found = Errc::timed_out,
          .run = answer_query},
     };
 }

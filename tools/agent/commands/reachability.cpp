@@ -17,7 +17,8 @@ namespace {
 
 using serf::rpc::Value;
 
-constexpr std::size_t query_bytes_max = 700;  // of 1024, without names of the query itself
+// The room for member names in a query. The rest of its 1024 bytes is left for the other fields.
+constexpr std::size_t query_bytes_max = 700;
 constexpr std::size_t filter_bytes_max = query_bytes_max / 2;
 constexpr const char* room_for_names = "25 names of 10 bytes fit, or 15 names of 20 bytes";
 
@@ -32,8 +33,8 @@ std::size_t names_that_fit(const std::vector<std::string>& names, std::size_t fi
     return last - first;
 }
 
-// A Go agent answers with whatever its handler for all queries prints. Ours mark their own place
-// with '?', and send nothing but these characters.
+// Whether `answer` comes from one of our agents. A Go agent answers with whatever its handler for
+// all queries prints. Our agents send one digit or '?' per target, and always '?' for themselves.
 bool is_our_answer(std::string_view answer, const std::string& from,
                    const std::vector<std::string>& targets) {
     if (answer.size() != targets.size() || answer.find_first_not_of("01234567?") != std::string_view::npos)
@@ -72,7 +73,8 @@ class Inquiry {
 public:
     explicit Inquiry(CommandContext& node) : serf_(*node.serf), list_(node.list) {}
 
-    // The members to ask, and to ping.
+    // Chooses the members that will ping each other: the live ones in `wanted`, or all live members
+    // if `wanted` is empty.
     Result<void> choose(const std::vector<std::string>& wanted) {
         std::size_t count = 0;
         const auto is_chosen = [&](const serf::MemberView& member) {
@@ -91,7 +93,8 @@ public:
                                                      " members are alive, and the limit is " +
                                                      std::to_string(reachability_members_max) +
                                                      "; choose some with --node: " + room_for_names};
-        // Without a filter, the others would ping these members as well.
+        // Address the query only to the chosen members. Otherwise, all other members would ping
+        // them, too.
         if (!wanted.empty()) askers_ = wanted;
         for (const std::string& name : askers_) filter_bytes_ += bytes_of(name);
         if (filter_bytes_ > filter_bytes_max)
@@ -120,7 +123,8 @@ public:
 
 private:
     Result<void> ask(const std::vector<std::string>& targets, const std::vector<std::string>& nodes) {
-        // An answer may not reach us directly: that is what we want to know.
+        // Have the answers relayed: the direct path to us may be one of the broken paths that we
+        // are looking for.
         const serf::QueryOptions options{
             .nodes = askers_, .tags = {}, .relay_factor = 2, .timeout = std::chrono::seconds(4)};
         const auto replies = serf_.query(reachability_question, Value::to_msgpack(targets), options);
@@ -146,7 +150,8 @@ private:
         return {};
     }
 
-    // Half a minute in all, because each missing answer takes a while.
+    // Pings all other members indirectly through `helper`. Each missing answer costs a timeout, so
+    // no more pings are sent once the inquiry has run for 30 seconds.
     void ping_through(const serf::Member& helper) {
         const bool is_reached = !is_late() && list_.ping(node_of(helper)).has_value();
         for (const auto& [name, target] : members_) {
@@ -180,8 +185,9 @@ private:
     Memberlist& list_;
     const TimePoint begin_ = list_.now();
     std::map<std::string, serf::Member> members_;
-    std::vector<std::string> askers_;  // empty: all
-    std::size_t filter_bytes_ = 0;     // of their names in a query
+    // The members that the query is addressed to; empty means all.
+    std::vector<std::string> askers_;
+    std::size_t filter_bytes_ = 0;  // The bytes that the names in `askers_` take in a query.
     std::set<std::string> answered_;
     std::string warning_;
     Json records_ = Json::array();
@@ -252,7 +258,8 @@ void add_legend(const std::map<std::string, std::map<std::string, std::string>>&
 }  // namespace
 
 ReachabilityText reachability_text(const Json& records, bool lacks_members) {
-    std::set<std::pair<std::string, std::string>> arriving;  // from, to
+    // The pairs (from, to) between which UDP packets are known to arrive.
+    std::set<std::pair<std::string, std::string>> arriving;
     for (const Json& record : records) {
         if (record.at("heard") == true)
             arriving.emplace(shown_name(record.at("to")), shown_name(record.at("from")));

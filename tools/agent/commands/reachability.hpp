@@ -1,7 +1,8 @@
 // The command `reachability`: which members can reach which, with packets and over a stream.
 //
-// Agents of ours answer that question for themselves (reachability_answers.hpp). Go's do not, so
-// this node pings through them instead, which needs packets only.
+// Each of our agents pings the others and reports the results (reachability_answers.hpp). Go's
+// agents cannot do that, so this node sends indirect pings through them instead, which tests only
+// UDP.
 #pragma once
 
 #include <string>
@@ -22,7 +23,7 @@ Result<Json> find_reachability(CommandContext& node, const Json& arguments);
 
 struct ReachabilityText {
     std::vector<std::string> lines;
-    std::vector<std::string> notes;  ///< They explain the marks.
+    std::vector<std::string> notes;  ///< Explanations of the marks in the table.
 };
 
 // The records as a table: a row for each member that pings, and a column for each that is pinged.

@@ -53,7 +53,7 @@ RpcAnswer serve_coordinate(const RpcRequest& request) {
     return {{}, rpc::to_value(serf_in(request.node).coordinate(rpc::text_of(request.body, "Node")))};
 }
 
-// A microsecond is more exact than any coordinate, and takes less room than all digits.
+// Rounds to microseconds. No coordinate is that exact, and the JSON gets shorter.
 double rounded(double seconds) { return std::round(seconds * 1e6) / 1e6; }
 
 Result<Json> list_coordinates(CommandContext& node, const Json&) {
@@ -85,7 +85,8 @@ unsigned thread_count() {
     return count;
 }
 
-// Go: util.go runtimeStats. Some clients need every field, so threads stand in for goroutines.
+// Returns the section "runtime" (Go: util.go runtimeStats). Some clients need every field, so the
+// number of threads is reported as "goroutines".
 Section runtime() {
     utsname system{};
     ::uname(&system);
@@ -136,7 +137,8 @@ std::map<std::string, Section> agent_info(const CommandContext& node) {
             {"event_handlers", handlers_of(node.handlers())}};
 }
 
-// Our commands have released the key "member-join" as well as Go's "member-join:".
+// Lists each event handler under two keys: Go's "member-join:", and "member-join", which released
+// versions of our commands print.
 Json with_both_spellings(const std::map<std::string, Section>& sections) {
     Json info(sections);
     if (const auto tags = sections.find("tags"); tags != sections.end())
@@ -157,7 +159,8 @@ Result<Json> ask_info(serf::RpcClient& agent, const Json&) {
 
 RpcAnswer serve_info(const RpcRequest& request) { return {{}, agent_info(request.node)}; }
 
-// A command of ours that Serf does not have. Its arguments and its answer are JSON.
+// Runs a command of our table for an RPC client. This request is our extension of Serf's RPC; its
+// arguments and its answer are JSON.
 RpcAnswer serve_own_command(const RpcRequest& request) {
     const std::string name = rpc::text_of(request.body, "Name");
     const Command* const command = find_command(name);

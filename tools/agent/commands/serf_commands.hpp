@@ -9,7 +9,7 @@ namespace memberlist::agent {
 
 // Returns the node, or `invalid_argument` without --serf.
 Result<serf::Serf*> serf_of(CommandContext& node);
-// The same, where `node` is known to have one.
+// Like serf_of(), for callers that know that the agent runs with --serf.
 template <class Node>
 auto& serf_in(Node& node) {
     return node.serf.value();  // NOLINT(bugprone-unchecked-optional-access): run() has checked it
@@ -25,10 +25,12 @@ Result<std::map<std::string, std::string>> parse_pairs(const std::vector<std::st
 Result<Json> change_tags(CommandContext& node, const std::vector<std::string>& removed,
                          const std::map<std::string, std::string>& set_tags);
 
-// Serf's words for an exceeded size, which its RPC has to keep, do not say how to raise the limit.
+// If `error` reports an exceeded size, adds the option that raises the limit. Serf's own error
+// text, which the RPC has to keep, does not name it.
 Error naming_option(Error error, const char* option);
 
-// Returns the message, or nothing. `on_timeout`: Serf's words if members were not told in time.
+// Returns the error message of `result`, or an empty string on success. `on_timeout`, if given,
+// replaces the message of a timeout with Serf's text.
 template <class T>
 std::string error_of(const Result<T>& result, const char* on_timeout = nullptr) {
     if (result) return {};

@@ -56,7 +56,7 @@ private:
 
     std::shared_ptr<EventFeed::Follower> follower_;
     std::size_t next_earlier_ = 0;
-    std::size_t reported_ = 0;  // lost events that the follower knows of
+    std::size_t reported_ = 0;  // How many lost events have been reported to the follower.
 };
 
 }  // namespace

@@ -15,8 +15,8 @@ namespace memberlist::agent {
 // returns an empty text. EventFeed::watch() and LogHistory::watch() say when to ask again.
 using NextMessages = std::function<std::string()>;
 
-// Reads the events of a follower, those from before it came first. Its feed outlives
-// the result.
+// Returns the stream of a follower's events, beginning with those from before it subscribed. The
+// follower's feed must outlive the result.
 NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower);
 // Follows the agent's events. `kinds` selects some of them, such as "member-join,query:load", and
 // requires --serf; empty means all. A reader that is too slow loses events; the event `dropped`

@@ -28,7 +28,8 @@ std::vector<std::string> print_tables(const Json& answer) {
     Json brief = answer;
     for (Json& table : brief.at("tables")) {
         table.erase("first_entries");
-        table.erase("caught_up");  // scripts rely on the columns
+        // Left out of the text form, because scripts rely on its columns.
+        table.erase("caught_up");
     }
     return answer_lines(brief);
 }
@@ -47,9 +48,11 @@ Result<std::string> entry_value_in(const Json& arguments) {
     return std::string(as_text(*bytes));
 }
 
-// An empty text is refused: a script's unset variable must not make an entry stay forever.
+// Reads the argument `ttl`. An empty text is refused, so that a script's unset variable does not
+// create an entry that never expires.
 Result<std::optional<Duration>> entry_ttl_in(const Json& arguments) {
-    constexpr std::chrono::hours ttl_max{8'760};  // the year that Table::set_with_ttl() allows
+    // One year, the most that Table::set_with_ttl() allows.
+    constexpr std::chrono::hours ttl_max{8'760};
     if (!arguments.contains("ttl")) return std::optional<Duration>();
     const std::string text = text_in(arguments, "ttl");
     const auto ttl = tools::parse_duration(text);
@@ -60,7 +63,7 @@ Result<std::optional<Duration>> entry_ttl_in(const Json& arguments) {
 }
 
 Result<Json> set_entry(CommandContext& node, const Json& arguments) {
-    // These come first, so that a mistake in them opens no table.
+    // Parse the value and the TTL first, so that a mistake in them does not open a table.
     const auto value = entry_value_in(arguments);
     if (!value) return value.error();
     const auto parsed_ttl = entry_ttl_in(arguments);
@@ -71,7 +74,8 @@ Result<Json> set_entry(CommandContext& node, const Json& arguments) {
     const std::string key = text_in(arguments, "key");
     const std::optional<Duration> ttl = *parsed_ttl;
     const Result<void> set = ttl ? (*table)->set_with_ttl(key, *value, *ttl) : (*table)->set(key, *value);
-    // Clients retry after `limit_exceeded`, which helps only if other entries can make room.
+    // Clients retry after `limit_exceeded`. Report another error for an entry that would not even
+    // fit an empty table, because no retry can succeed.
     if (!set && set.error().code == Errc::limit_exceeded && !node.tables->can_ever_hold(key, *value))
         return Error{Errc::message_too_large, set.error().message()};
     return when_done(set, "set");
@@ -115,7 +119,7 @@ std::vector<std::string> note_cut_values(const Json& answer) {
 }
 
 Result<NextMessages> follow_table(CommandContext& node, const Json& arguments) {
-    // Nothing has checked the arguments of a stream.
+    // Check the type here: the arguments of a streaming command do not go through run()'s checks.
     const Json mark = arguments.value("mark", Json(false));
     if (!mark.is_boolean()) return Error{Errc::invalid_argument, "argument 'mark' must be true or false"};
     const auto table = open_table(node, arguments);

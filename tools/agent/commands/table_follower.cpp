@@ -50,11 +50,12 @@ std::string TableFollower::next() {
 }
 
 void TableFollower::collect_changes() {
-    // A table catches up without calling its watchers. We notice it all the same, because the
-    // server asks a quiet stream again whenever it checks its clients.
+    // A table does not call its watchers when it catches up. This check still runs in time, because
+    // the server polls a quiet stream whenever it checks its clients.
     if (mark_ == Mark::awaits_catch_up && table_->is_caught_up()) {
         mark_ = Mark::follows_unsent;
-        // Only a snapshot taken from now on is complete, and our watch may lag behind the table.
+        // Force a new snapshot: only one taken from now on is complete, and the watch's callback
+        // may lag behind the table.
         has_news_ = true;
     }
     if (!has_news_.exchange(false)) return;

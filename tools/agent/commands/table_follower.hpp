@@ -13,13 +13,14 @@
 
 namespace memberlist::agent {
 
-// An entry, or its end, as streams and answers have it.
+// Returns the JSON form of an entry, as streams and answers show it. The value of a removed entry
+// is null.
 Json entry_json(const TableChange& change);
 
 class TableFollower {
 public:
     struct Options {
-        std::string key;          ///< Empty: all keys.
+        std::string key;          ///< The only key to follow; empty means all keys.
         bool wants_mark = false;  ///< Whether to mark the end of the existing entries.
     };
 
@@ -31,7 +32,8 @@ public:
 
 private:
     enum class Mark {
-        not_owed,         ///< The client has not asked for it, or has it.
+        /// The client has not asked for the `caught_up` mark, or has already received it.
+        not_owed,
         awaits_catch_up,  ///< The table may still lack entries.
         follows_unsent,   ///< The client has all existing entries once `unsent_` is empty.
     };
@@ -44,7 +46,8 @@ private:
     TableSnapshot seen_;
     std::deque<TableChange> unsent_;
     std::atomic<bool> has_news_{true};
-    TableWatch watch_;  // last, because its handler uses the others
+    // Declared last, so that it is destroyed first: its handler uses the other members.
+    TableWatch watch_;
 };
 
 }  // namespace memberlist::agent

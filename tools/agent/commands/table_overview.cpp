@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::size_t overview_entries = 50;
 constexpr std::size_t overview_text_bytes = 200;
-constexpr std::size_t search_bytes_max = 256;  // each word costs a pass over all entries
+// Limits a search's filter, because each of its words costs a pass over all entries.
+constexpr std::size_t search_bytes_max = 256;
 
 // Looks only at the bytes that the overview shows, so that a reader can see why an entry matches.
 std::string searched_text(const TableEntry& entry) {
@@ -24,7 +25,8 @@ std::string searched_text(const TableEntry& entry) {
     return tools::in_lower_case(text);
 }
 
-// All words must occur, as in the page's filter for members.
+// Returns the entries that contain every word of `filter`. The status page filters members by the
+// same rule.
 std::vector<TableEntry> entries_matching(const TableSnapshot& snapshot, const std::string& filter) {
     std::vector<std::string> words;
     std::istringstream input(tools::in_lower_case(filter));
@@ -38,14 +40,16 @@ std::vector<TableEntry> entries_matching(const TableSnapshot& snapshot, const st
     return entries;
 }
 
-// The encoding of a cut text would pass for all of it, so there is none; `table get` has it.
+// Adds the first 200 bytes of a key or value. A cut text gets no base64 field, because clients
+// would take that for the whole text; `table get` returns all of it.
 void add_beginning(const std::string& field, const std::string& bytes, Json& object) {
     object[field] = render_text(bytes, overview_text_bytes, TextForm::utf8);
     if (bytes.size() <= overview_text_bytes) add_base64_if_binary(field, bytes, object);
 }
 
 Json overview_of(const std::string& name, const Table& table, const std::string& filter) {
-    const bool is_caught_up = table.is_caught_up();  // first, so that it holds for the snapshot
+    // Read this before taking the snapshot, so that "caught up" is also true of the snapshot.
+    const bool is_caught_up = table.is_caught_up();
     const TableSnapshot snapshot = table.snapshot();
     Json overview{{"name", name},
                   {"entries", snapshot.size()},

@@ -7,8 +7,8 @@
 namespace memberlist::agent {
 
 // With the argument `filter`, the entries are the first that match it. Only `table search` takes
-// that argument, and needs permission, because a filter can reveal any entry.
-// Errors: `invalid_argument`, if it is too long; `limit_exceeded`, if too many clients search.
+// that argument, and needs permission, because a filter can reveal any entry. Errors:
+// `invalid_argument`, if the filter is too long; `limit_exceeded`, if too many clients search.
 Result<Json> describe_tables(CommandContext& node, const Json& arguments);
 
 }  // namespace memberlist::agent

@@ -18,7 +18,8 @@ Json tags_answer(const serf::Tags& tags) {
 
 Result<Json> list_tags(CommandContext& node, const Json&) { return tags_answer(serf_in(node).tags()); }
 
-// For both commands: `tag` has the tags to set, and `name` those to remove.
+// Implements both `tags set` and `tags delete`. The argument `tag` has the tags to set, and `name`
+// those to remove.
 Result<Json> edit_tags(CommandContext& node, const Json& arguments) {
     const auto changed = parse_pairs(texts_in(arguments, "tag"));
     if (!changed) return changed.error();

@@ -27,14 +27,15 @@ std::string json_lines_of(const serf::Event& event, std::size_t members, const E
     return lines;
 }
 
-// Higher than all ids of earlier runs, unless there were a million events per second. JavaScript
-// can represent such numbers exactly.
+// Returns the first event id: the time in microseconds. It is higher than all ids from before a
+// restart, unless there were a million events per second. JavaScript can represent such numbers
+// exactly.
 std::uint64_t id_from_clock() {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
-// Adds the field `payload_base64` to the line of a message, if the text cannot hold its payload.
+// Adds the field `payload_base64` to the line of a message, if its payload is not UTF-8.
 std::string with_exact_payload(std::string line, BytesView payload) {
     if (render_text(as_text(payload), payload.size(), TextForm::utf8) == as_text(payload)) return line;
     return line.insert(line.rfind('}'), R"(,"payload_base64":")" + to_base64(payload) + '"');
@@ -68,7 +69,8 @@ std::shared_ptr<EventFeed::Follower> EventFeed::follow(std::optional<EventFilter
     return follower;
 }
 
-// With the lock.
+// Gives `follower` the recorded events after the id `after`, and notices about those that are lost.
+// The caller holds `mutex_`.
 void EventFeed::catch_up(Follower& follower, std::uint64_t after) const {
     const std::uint64_t before_first = first_id_ - 1;
     const bool is_from_this_run = after >= before_first && after < next_id_;
@@ -85,8 +87,8 @@ void EventFeed::catch_up(Follower& follower, std::uint64_t after) const {
     });
 }
 
-// Records `event` for each line, with an id and the line as its text. Returns these texts. With the
-// lock.
+// Turns each of `lines` into a server-sent event with the next id, and adds it to the history as a
+// copy of `event`. Returns the texts of all these events. The caller holds `mutex_`.
 std::string EventFeed::record(RecordedEvent event, const std::string& lines) {
     std::string all;
     std::istringstream input(lines);
@@ -100,7 +102,8 @@ std::string EventFeed::record(RecordedEvent event, const std::string& lines) {
     return all;
 }
 
-// Counts a message. With the lock.
+// Returns true if this second's limit on messages is reached, and otherwise counts one more
+// message. The caller holds `mutex_`.
 bool EventFeed::is_flooded(std::size_t payload_bytes) {
     constexpr std::size_t bytes_per_message = 2'048;
     const auto now = std::chrono::steady_clock::now();
@@ -122,7 +125,7 @@ void EventFeed::report_dropped() {
     watchers_.notify();
 }
 
-// With the lock.
+// Tells the followers how many messages were dropped, if any. The caller holds `mutex_`.
 void EventFeed::pass_on_dropped() {
     const std::size_t count = std::exchange(dropped_, 0);
     if (count == 0) return;
@@ -137,8 +140,9 @@ void EventFeed::pass_on_dropped() {
     }
 }
 
-// Calls `lines` only if the history or a follower wants them, and the follower has room for them.
-// `payload`: null unless the event is a message. `shown`: how many of its bytes are usually shown.
+// Delivers one event to the history and the followers. Calls `lines` to format it only if the
+// history or a follower with room wants it. `payload` is null unless the event is a message, and
+// `shown` is how many of its bytes are usually shown.
 template <class Lines>
 void EventFeed::pass_on(const std::string& subject, const Bytes* payload, std::size_t shown, Lines lines) {
     const std::lock_guard lock(mutex_);
@@ -153,7 +157,7 @@ void EventFeed::pass_on(const std::string& subject, const Bytes* payload, std::s
     };
     const bool is_whole = std::any_of(followers_.begin(), followers_.end(), wants_whole);
     if (payload != nullptr && is_flooded(is_whole ? payload->size() : std::min(payload->size(), shown))) {
-        ++dropped_;  // the notice about them takes their ids
+        ++dropped_;  // Dropped messages get no id here; the notice about them uses up their ids.
         return;
     }
     pass_on_dropped();
@@ -175,7 +179,8 @@ void EventFeed::pass_on(const std::string& subject, const Bytes* payload, std::s
                              with_exact_payload(lines(style_showing(payload->size())), *payload) + "\n");
         follower->messages.record(takes_whole ? whole : made);
     }
-    if (!history_ && made.empty()) ++next_id_;  // clients that come back will have missed it
+    // Use up an id even though nobody took the event, so that a returning client sees the gap.
+    if (!history_ && made.empty()) ++next_id_;
     if (!followers_.empty()) watchers_.notify();
 }
 

@@ -1,8 +1,8 @@
 // EventFeed: passes events on to the clients of the control socket and of --http, as server-sent
 // events. Thread-safe.
 //
-// Each has a number as its id. The numbers rise even across restarts of the agent, but not always
-// by one.
+// Each event has a number as its id. The numbers rise even across restarts of the agent, but not
+// always by one.
 #pragma once
 
 #include <chrono>
@@ -23,31 +23,37 @@
 
 namespace memberlist::agent {
 
-// `whole`: no payload is cut, and one that is not UTF-8 is also in the field `payload_base64`. The
-// history has them `cut` in any case.
+// How a follower receives payloads. With `whole`, no payload is cut, and one that is not UTF-8 is
+// also in the field `payload_base64`. Events from the history are always `cut`.
 enum class Payloads { cut, whole };
 
 class EventFeed {
 public:
     struct Follower {
-        std::optional<EventFilter> filter;  ///< Of Serf's events. Absent: all events.
-        std::string missed;                 ///< About events that are lost to it; or empty.
-        EventHistory::Events earlier;       ///< Events from before it came, to be read first.
-        ClientOutput messages;              ///< Events since then, each a complete message.
-        EventFeed* feed = nullptr;          ///< Where they come from.
+        /// Selects among Serf's events. If absent, the follower gets all events.
+        std::optional<EventFilter> filter;
+        /// Notices about events that the follower has missed for good; may be empty.
+        std::string missed;
+        /// Events from before the follower subscribed, to be read first.
+        EventHistory::Events earlier;
+        /// Events since the follower subscribed, each a complete server-sent event.
+        ClientOutput messages;
+        EventFeed* feed = nullptr;  ///< The feed that delivers the events.
         Payloads payloads = Payloads::cut;
     };
 
-    // `messages_per_second`: messages, Serf's events and queries beyond it are dropped and counted,
-    // because the node waits while one is formatted, and a packet can bring hundreds. A large one
-    // counts as several. `payload_bytes`: how much of a message is shown; Serf's are never cut.
+    // Messages, user events and queries beyond `messages_per_second` are dropped and counted,
+    // because the node's thread waits while each is formatted, and one packet can bring hundreds. A
+    // large message counts as several. `payload_bytes`: how much of a message is shown; the
+    // payloads of Serf's events are never cut.
     explicit EventFeed(std::size_t messages_per_second = std::numeric_limits<std::size_t>::max(),
                        std::size_t payload_bytes = payload_bytes_shown);
 
     // Remembers events from now on, for followers that come later.
     void keep_history();
-    // Returns a new follower, which receives events until it is destroyed. `after`: the id of the
-    // last event that it has seen; 0 for all events since the agent started. Absent: only new ones.
+    // Returns a new follower, which receives events until it is destroyed. `after` is the id of the
+    // last event that the client has seen, or 0 for all events since the agent started. Without
+    // `after`, the follower gets only new events.
     std::shared_ptr<Follower> follow(std::optional<EventFilter> filter,
                                      std::optional<std::uint64_t> after = std::nullopt,
                                      Payloads payloads = Payloads::cut);
@@ -63,7 +69,8 @@ public:
     void watch(std::function<void()> on_event, const void* owner) {
         watchers_.set(owner, std::move(on_event));
     }
-    // Calls these functions, because a stream of another kind has something new.
+    // Calls the functions registered with watch(). For streams that do not come from this feed,
+    // such as a table's changes.
     void wake_followers() { watchers_.notify(); }
 
 private:
@@ -84,7 +91,7 @@ private:
     const std::size_t payload_bytes_;
     std::chrono::steady_clock::time_point second_began_{};
     std::size_t messages_in_second_ = 0;
-    std::size_t dropped_ = 0;  // since the last event that was passed on
+    std::size_t dropped_ = 0;  // Messages dropped since the last notice about drops.
     std::chrono::steady_clock::time_point next_report_{};
 };
 

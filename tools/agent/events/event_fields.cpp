@@ -12,7 +12,8 @@ namespace {
 
 using Lines = std::vector<std::pair<const char*, Json>>;
 
-// As without --serf, where there is an event of the same meaning.
+// Returns the event's name in the output. Where an agent without --serf has an event of the same
+// meaning, the names are the same.
 const char* name_of(serf::MemberChange change) {
     switch (change) {
         case serf::MemberChange::join: return "join";
@@ -74,7 +75,8 @@ struct LinesOf {
         fields["address"] = lost.other.address.to_string();
         return {{"name_lost", std::move(fields)}};
     }
-    Lines operator()(const SeedsTried&) const { return {}; }  // see EventPrinter
+    // EventPrinter formats this event as it does without --serf.
+    Lines operator()(const SeedsTried&) const { return {}; }
 
     Json node(const std::string& name) const {
         Json fields;

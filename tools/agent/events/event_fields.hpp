@@ -10,7 +10,8 @@
 
 namespace memberlist::agent {
 
-// One entry for each line: its event, and the fields. An event about several members has several.
+// Returns the event name and the fields of each output line for `event`. An event about several
+// members has one line per member.
 std::vector<std::pair<const char*, Json>> serf_fields(const serf::Event& event, std::size_t members,
                                                       const EventStyle& style);
 

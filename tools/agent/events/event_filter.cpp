@@ -11,13 +11,15 @@ namespace {
 constexpr std::array kinds{"member-join", "member-leave", "member-failed", "member-update",
                            "member-reap", "user",         "query",         "*"};
 
-// "user:deploy" is about one name.
+// Whether `text` is a valid part of a filter: a kind of event, or a kind with a name, such as
+// "user:deploy".
 bool is_event(const std::string& text) {
     return text.starts_with("user:") || text.starts_with("query:") ||
            std::find(kinds.begin(), kinds.end(), text) != kinds.end();
 }
 
-// "user:" is about all names, like "user". Go: event_handler.go Invoke.
+// Whether the filter part `wanted` matches `subject`. "user:" matches user events of every name, as
+// "user" does (Go: event_handler.go Invoke).
 bool is_about(const std::string& wanted, const std::string& subject) {
     const std::string kind = subject.substr(0, subject.find(':'));
     return wanted == "*" || wanted == subject || wanted == kind || wanted == kind + ':';

@@ -15,7 +15,7 @@ struct EventFilter {
     std::vector<std::string> events;  ///< Such as "member-join", "user:deploy"; empty: all.
 
     bool wants(const serf::Event& event) const;
-    // The same for an event of which only event_subject() is known.
+    // Like the overload above, for an event of which only event_subject() is known.
     bool wants(const std::string& subject) const;
     // How many of `events` match. Go runs a handler once for each (event_handler.go
     // ParseEventScript).
@@ -32,8 +32,9 @@ struct EventHandler {
     std::string command;
 };
 
-// Error of both: `invalid_argument`, for an event that does not exist.
+// Both functions fail with `invalid_argument` if the text names an unknown kind of event.
 Result<EventFilter> parse_event_filter(const std::string& text);
-Result<EventHandler> parse_event_handler(const std::string& text);  // FILTER=COMMAND or COMMAND
+// Parses "FILTER=COMMAND", or "COMMAND" for all events.
+Result<EventHandler> parse_event_handler(const std::string& text);
 
 }  // namespace memberlist::agent

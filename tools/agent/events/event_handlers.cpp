@@ -11,11 +11,11 @@ namespace memberlist::agent {
 
 namespace {
 
-// Four times the events that a push/pull can bring at once.
+// The size of each queue budget (`Room`): four times the events that one push/pull can bring.
 constexpr std::size_t room_mib = 32;
 constexpr std::chrono::seconds drop_log_interval{10};
 
-// So that a field ends at a tab, and a member at a line break.
+// Escapes tabs and line breaks, which separate the fields and the members in a handler's input.
 std::string escaped(std::string_view text) {
     std::string result;
     for (const char c : text) {
@@ -45,8 +45,9 @@ std::string member_line(const serf::Member& member) {
            escaped(role == member.tags.end() ? "" : role->second) + '\t' + escaped(tags) + '\n';
 }
 
-// SERF_TAG_DATA_CENTER for "data-center". Go: invoke.go invokeEventScript, which changes the name
-// to upper case, and then each character other than A-Z and 0-9 to one underscore.
+// Returns the name of a tag's environment variable, such as SERF_TAG_DATA_CENTER for "data-center".
+// Go: invoke.go invokeEventScript, which changes the name to upper case, and then each character
+// other than A-Z and 0-9 to one underscore.
 std::string variable_of(std::string_view tag) {
     const std::string text = render_text(tag, tag.size(), TextForm::utf8);
     std::string name = "SERF_TAG_";
@@ -56,11 +57,12 @@ std::string variable_of(std::string_view tag) {
             name += static_cast<char>(c - 'a' + 'A');
         } else if ((c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) {
             name += c;
-        } else if (rest.starts_with("\u0131")) {  // the dotless i
+        } else if (rest.starts_with("\u0131")) {  // Go turns the dotless i into I.
             name += 'I';
-        } else if (rest.starts_with("\u017f")) {  // the long s
+        } else if (rest.starts_with("\u017f")) {  // Go turns the long s into S.
             name += 'S';
-        } else if ((static_cast<unsigned char>(c) & 0xc0U) != 0x80) {  // begins a character
+        } else if ((static_cast<unsigned char>(c) & 0xc0U) != 0x80) {
+            // Skip UTF-8 continuation bytes, so that each character gives one underscore.
             name += '_';
         }
     }
@@ -96,9 +98,11 @@ std::string end_in_words(const ShellResult& result) {
     return "exited with code " + std::to_string(result.exit_code);
 }
 
-// The log cuts long messages, so long output takes several, which end where its lines do.
+// Logs how a handler ended, and its output. The log cuts long messages, so long output is split
+// into several messages, at line breaks where possible.
 void log_result(const Logger& log, LogLevel level, const std::string& about, const ShellResult& result) {
-    constexpr std::size_t bytes_per_message = 750;  // escaped, up to four times as many
+    // Escaping can make these bytes up to four times as long.
+    constexpr std::size_t bytes_per_message = 750;
     std::string_view rest = result.output;
     std::string head = about + end_in_words(result);
     if (rest.empty()) log.write(level, head, std::span<const LogField>());
@@ -195,7 +199,8 @@ EventHandlers::Room& EventHandlers::room_for(const serf::Event& event) {
     return std::holds_alternative<serf::MemberEvent>(event) ? members_ : others_;
 }
 
-// Others decide how many events there are, so only the first drop is logged at once.
+// Logs only the first dropped event at once, because other members control how many events arrive.
+// log_drops() reports the total later.
 void EventHandlers::handle(const serf::Serf& serf, const serf::Event& event) {
     const auto wants = [&](const EventHandler& handler) { return handler.filter.wants(event); };
     if (const auto handlers = current(); std::none_of(handlers->begin(), handlers->end(), wants)) return;
@@ -238,7 +243,8 @@ void EventHandlers::run(const std::stop_token& stop) {
     while (true) {
         std::unique_lock lock(mutex_);
         if (!changed_.wait(lock, stop, [this] { return !waiting_.empty(); })) return;
-        Waiting& next = waiting_.front();  // a deque keeps it in place while others are added
+        // A deque keeps this reference valid while other events are appended.
+        Waiting& next = waiting_.front();
         lock.unlock();
         if (!run_all(next, stop)) return;
         lock.lock();
@@ -254,13 +260,14 @@ void EventHandlers::run(const std::stop_token& stop) {
     }
 }
 
-// Returns false if it was stopped. As in Go, the variables have the tags of this moment, which the
-// handler of an earlier event may have set.
+// Runs all handlers that match the event. Returns false if a stop was requested. As in Go, the
+// environment has the node's current tags, which the handler of an earlier event may have set.
 bool EventHandlers::run_all(Waiting& next, const std::stop_token& stop) const {
     ShellCommand command =
         shell_command_for(next.event, next.serf.memberlist().local_node().name, next.serf.tags());
     command.timeout = timeout_;
-    // More than any answer may have, so that a long one is refused instead of cut.
+    // Keep more output than a query's answer may have, so that an oversized answer is refused
+    // instead of being cut.
     if (std::holds_alternative<serf::Query>(next.event)) command.output_bytes_kept = 65'536;
     const std::string subject = event_subject(next.event);
     const auto handlers = current();
@@ -273,7 +280,8 @@ bool EventHandlers::run_all(Waiting& next, const std::stop_token& stop) const {
     return true;
 }
 
-// Returns false if it was stopped.
+// Runs one handler, and sends its output as the answer if the event is a query. Returns false if a
+// stop request has ended the handler.
 bool EventHandlers::run_one(const ShellCommand& command, Waiting& next, const std::stop_token& stop) const {
     const std::string about =
         "--event-handler " + render_text(command.command, payload_bytes_shown, TextForm::printable) +

@@ -25,12 +25,12 @@ class EventHandlers {
 public:
     // `metrics` outlives this object.
     EventHandlers(std::vector<EventHandler> handlers, Duration timeout, Logger log, MetricsSink& metrics);
-    // Kills the command that runs, drops the others, and logs both.
+    // Kills the running command, drops the queued events, and logs both.
     ~EventHandlers();
     EventHandlers(const EventHandlers&) = delete;
     EventHandlers& operator=(const EventHandlers&) = delete;
 
-    // A command that runs goes on. Events that wait get the new handlers.
+    // Replaces the handlers. A running command continues; queued events get the new handlers.
     void replace(std::vector<EventHandler> handlers);
     std::shared_ptr<const std::vector<EventHandler>> current() const;
 
@@ -39,8 +39,8 @@ public:
     void handle(const serf::Serf& serf, const serf::Event& event);
     // Waits until all events are handled. Returns false if `end` came first.
     bool wait_until_idle(std::chrono::steady_clock::time_point end);
-    // Kills the command that runs, and starts no other. Returns the earliest time of the user
-    // events that are not handled.
+    // Kills the running command, and starts no other. Returns the earliest Lamport time among the
+    // user events that have not been handled.
     std::optional<serf::LamportTime> stop();
 
 private:
@@ -49,11 +49,12 @@ private:
         serf::Event event;
         std::size_t bytes;
     };
-    // Member events have a room of their own, which a flood of other events cannot fill.
+    // A byte budget in the queue. Member events have their own, so that a flood of user events or
+    // queries cannot crowd them out.
     struct Room {
         const char* events;
         std::size_t bytes = 0;
-        std::size_t dropped = 0;  // since that was last logged
+        std::size_t dropped = 0;  // Events dropped since the count was last logged.
     };
 
     Room& room_for(const serf::Event& event);

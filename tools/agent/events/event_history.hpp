@@ -11,12 +11,13 @@
 namespace memberlist::agent {
 
 struct RecordedEvent {
-    std::uint64_t id = 0;      ///< Higher than that of the event before.
-    std::string subject = {};  ///< As for EventFilter::wants().
+    std::uint64_t id = 0;      ///< Higher than the id of the previous event.
+    std::string subject = {};  ///< The result of event_subject(), for EventFilter::wants().
     std::string text = {};     ///< What clients receive.
-    /// It is a message from a member, or says that messages were dropped.
+    /// Whether the event is a message from a member, or a notice that messages were dropped.
     bool is_message = false;
-    /// The number of messages that it reports as dropped. It takes their ids; its own is the last.
+    /// For a notice about dropped messages: their number. The notice uses up one id per message,
+    /// and `id` is the last of these.
     std::uint64_t dropped = 0;
 
     std::uint64_t ids() const { return dropped == 0 ? 1 : dropped; }
@@ -29,7 +30,7 @@ public:
     void add(RecordedEvent event);
 
     using Events = std::vector<std::shared_ptr<const RecordedEvent>>;
-    // The events with higher ids, oldest first.
+    // Returns the events whose id is higher than `id`, oldest first.
     Events after(std::uint64_t id) const;
 
 private:

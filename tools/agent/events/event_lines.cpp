@@ -50,7 +50,8 @@ struct FieldsOf {
         return fields;
     }
     Json operator()(const UserMessage& message) const { return message_fields(message, style); }
-    Json operator()(const SeedsTried&) const { return {}; }  // see lines_of()
+    // lines_of() formats this event instead.
+    Json operator()(const SeedsTried&) const { return {}; }
 
     Json about(const Node& node) const { return node_fields(node, style); }
     Json with_meta(const Node& node) const {
@@ -127,7 +128,8 @@ Json node_fields(const Node& node, const EventStyle& style) {
 }
 
 void add_payload_fields(BytesView payload, const EventStyle& style, Json& fields) {
-    // Enough for Serf's largest events. For more, followers have the shorter `payload_base64`.
+    // The largest payload that gets a field `payload_hex`; enough for Serf's largest events.
+    // Followers can get larger payloads from the more compact field `payload_base64`.
     constexpr std::size_t hex_bytes_max = std::size_t{16} * 1024;
     tools::add_payload(payload, style.payload_bytes, style.free(), fields);
     if (style.format == OutputFormat::json && payload.size() <= std::min(style.payload_bytes, hex_bytes_max))

@@ -34,7 +34,7 @@ std::string event_line(const EventStyle& style, tools::LineClock::Time time, con
 std::string event_lines(const Event& event, std::size_t members, const EventStyle& style,
                         tools::LineClock::Time time);
 
-// Adds the field `meta`, and in JSON `meta_hex` if that is no text.
+// Adds the field `meta`, and in JSON `meta_hex` if the metadata is not UTF-8.
 void add_meta(const Node& node, const EventStyle& style, Json& fields);
 // The fields `node` and `address`.
 Json node_fields(const Node& node, const EventStyle& style);

@@ -16,8 +16,8 @@ constexpr std::size_t short_text_bytes = 128;
 // Memory that a waiting message usually takes, besides its payload.
 constexpr std::size_t usual_bytes = 1024;
 
-// One push/pull can report thousands of members with long metadata, faster than their lines are
-// made.
+// Limits the memory of events that wait to be printed. One push/pull can report thousands of
+// members with long metadata, faster than their lines are formatted.
 constexpr std::size_t waiting_bytes_max = 8 * 1024 * 1024;
 
 // A few kilobytes from the network can become megabytes of events. This bounds how fast they fill a
@@ -29,7 +29,8 @@ void report_failure(const std::error_code& error) {
     complain("cannot write events to standard output: " + error.message() + "; trying again every second");
 }
 
-// The reader may have stalled, or `bytes_per_second` may be too few.
+// Called when events begin to be dropped: the reader has stalled, or the output exceeds
+// `bytes_per_second`.
 void report_full() {
     complain(
         "standard output is full or there are too many events; events are dropped until it accepts more");
@@ -78,8 +79,8 @@ void EventPrinter::print(const Event& event, std::size_t members) {
 
 void EventPrinter::print(const TopicMessage& message) { print_message("topic", message); }
 
-// One packet can bring hundreds of short messages. The thread of the lines formats these, so that
-// the node can go on. A long payload is formatted at once, because little of it is shown.
+// One packet can bring hundreds of short messages. The output thread formats these, so that the
+// node can go on. A long payload is formatted at once, because little of it is shown.
 template <typename Message>
 void EventPrinter::print_message(const char* event, const Message& message) {
     if (message.payload.size() > style_.payload_bytes) return write(event, message_fields(message, style_));

@@ -34,7 +34,8 @@ public:
     void print(const serf::Event& event, std::size_t members);
     // Reports that the keys were reread. Prints their number only.
     void print_keys(std::size_t count);
-    // Reports whether the other members list this node.
+    // Prints the event `listed` or `not-listed`: whether the other members have this node in their
+    // lists.
     void print_listed(bool is_listed);
     // Prints a member as it is now.
     void print_member(const Node& member);
@@ -49,7 +50,9 @@ private:
     void write(const char* event, Json fields);
 
     const EventStyle style_;
-    RepeatFilter failures_{120};  // a node that is alone tries twice a minute
+    // Lets the same join failure through once in 120 times. That is once an hour, because a node
+    // that is alone tries twice a minute.
+    RepeatFilter failures_{120};
     tools::LineQueue lines_;
 };
 

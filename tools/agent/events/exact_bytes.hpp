@@ -14,7 +14,8 @@ namespace memberlist::agent {
 void add_hex_if_binary(const std::string& field, std::string_view bytes, nlohmann::ordered_json& object);
 // Adds FIELD_base64 if `bytes` are not UTF-8.
 void add_base64_if_binary(const std::string& field, std::string_view bytes, nlohmann::ordered_json& object);
-// Adds `tags_hex` if a name or a value is not UTF-8: all tags, with both in hexadecimal.
+// Adds `tags_hex` if a name or a value is not UTF-8: all tags, with names and values in
+// hexadecimal.
 void add_tags_hex_if_binary(const serf::Tags& tags, nlohmann::ordered_json& object);
 
 }  // namespace memberlist::agent

@@ -69,8 +69,9 @@ void LogHistory::note(const serf::Event& event) {
     if (const auto* query = std::get_if<serf::Query>(&event)) received("query: ", query->name);
 }
 
-// Called before the line is rendered, on the thread of the node. Readers see from the numbers how
-// many lines are missing.
+// Returns whether `quota` allows another line in this second. Called on the node's thread, before
+// the line is formatted. A refused line still uses up a number, so readers can see how many are
+// missing.
 bool LogHistory::admit(Quota& quota, std::chrono::system_clock::time_point time) {
     const std::lock_guard lock(mutex_);
     const auto second = std::chrono::floor<std::chrono::seconds>(time);
@@ -84,7 +85,7 @@ bool LogHistory::admit(Quota& quota, std::chrono::system_clock::time_point time)
 }
 
 void LogHistory::add(LogLevel level, std::string line) {
-    constexpr std::size_t lines_max = 512;  // as in Go
+    constexpr std::size_t lines_max = 512;  // Go's agent keeps the same number of lines.
     {
         const std::lock_guard lock(mutex_);
         lines_.push_back({++last_, level, std::move(line)});

@@ -31,8 +31,8 @@ public:
     // Returns a sink that stores each line and passes it on to `next`. This object must outlive the
     // sink.
     LogSink keep(LogSink next);
-    // Both store lines that only Go's agent has in its log: ours prints events on standard output.
-    // `text` is printable and begins with Go's prefix, such as "agent: ".
+    // Both overloads store lines that Go's agent logs and ours does not, because ours prints events
+    // on standard output. `text` must be printable, and begin with Go's prefix, such as "agent: ".
     void note(const std::string& text);
     void note(const serf::Event& event);
     // Returns the stored lines after line `number`.
@@ -47,7 +47,7 @@ private:
     struct Quota {
         std::size_t lines_per_second;
         std::chrono::sys_seconds second{};
-        std::size_t lines = 0;  // in that second
+        std::size_t lines = 0;  // Lines admitted during `second`.
     };
 
     void add(LogLevel level, std::string line);

@@ -21,7 +21,8 @@ Result<serf::rpc::Socket> listen_on(const std::string& path) {
     address.sun_family = AF_UNIX;
     path.copy(address.sun_path, path.size());
     serf::rpc::Socket listener(os::open_socket(AF_UNIX, SOCK_STREAM));
-    const mode_t before = ::umask(0177);  // no other user may connect, not even for a moment
+    // Create the socket with mode 0600, so that no other user can connect even for a moment.
+    const mode_t before = ::umask(0177);
     const bool is_bound =
         listener.is_open() &&
         ::bind(listener.descriptor(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
@@ -45,7 +46,8 @@ Result<std::unique_ptr<ControlServer>> ControlServer::open(const std::string& pa
                                                            HttpTimeouts timeouts, int clients) {
     auto socket = listen_on(path);
     if (!socket) return socket.error();
-    // Followers keep their places, so some are left for commands.
+    // Clients that follow a stream keep their slots, so a third of the slots is reserved for
+    // commands.
     auto server = HttpServer::serve(std::move(*socket), std::move(node), {.followers_max = clients * 2 / 3},
                                     {.clients_max = clients, .timeouts = timeouts});
     if (!server) return server.error();

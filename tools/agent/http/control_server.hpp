@@ -12,7 +12,7 @@
 
 namespace memberlist::agent {
 
-// Its destructor removes the socket, ends all streams, and completes the answers under way.
+// The destructor removes the socket file, ends all streams, and completes the answers under way.
 class ControlServer {
 public:
     // Listens on `path`.

@@ -15,17 +15,19 @@ struct HttpField {
 };
 
 struct Refusal {
-    int status = 0;  ///< Of HTTP.
+    int status = 0;  ///< The HTTP status code.
     std::string reason;
 };
 
 struct HttpRequest {
-    std::optional<Refusal> fault = {};  ///< If set, it is the answer; the rest may be empty.
+    /// If set, the request gets this refusal as its answer, and the other fields may be empty.
+    std::optional<Refusal> fault = {};
     std::string method = {};
     bool is_http_1_0 = false;
-    std::optional<std::string> authority = {};  ///< Of a target such as http://host/metrics.
-    std::string path = {};                      ///< Decoded, and without the query string.
-    std::vector<HttpField> parameters = {};     ///< Of the query string, decoded.
+    /// The host and port, if the target is a full URL such as http://host/metrics.
+    std::optional<std::string> authority = {};
+    std::string path = {};                   ///< Decoded, and without the query string.
+    std::vector<HttpField> parameters = {};  ///< The decoded parameters of the query string.
     std::vector<HttpField> fields = {};
     std::string body = {};
 
@@ -52,16 +54,18 @@ struct HttpResponse {
     std::string type = {};  ///< For the field Content-Type.
     std::string body = {};
     std::string allowed = {};  ///< For the field Allow; empty: none.
-    /// If set, the body is a stream of its results. Never blocks; an empty text means none for now.
+    /// If set, the body is a stream, and this function returns its next part. It never blocks; an
+    /// empty text means that nothing is ready yet.
     std::function<std::string()> next = {};
 };
 
-// The text before the body. A stream without chunks ends with the connection.
+// Returns the status line and the header fields. A stream without chunked encoding ends when the
+// connection closes.
 std::string head_of(const HttpResponse& response, bool has_chunks);
-// The next part of a body in chunks. An empty one ends it.
+// Frames `text` as one chunk of a chunked body. An empty chunk ends the body.
 std::string body_chunk(std::string_view text);
 
-// For the names of hosts and fields, which may be written in any case.
+// Compares host names or header names, which are case-insensitive.
 bool equals_ignoring_case(std::string_view a, std::string_view b);
 
 // Escapes everything that has a meaning in a URL.

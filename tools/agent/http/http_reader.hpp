@@ -15,7 +15,8 @@ namespace memberlist::agent {
 // Fills an HttpRequest. Beast's own parser would also store any number of fields behind the body.
 class RequestParser final : public boost::beast::http::basic_parser<true> {
 public:
-    static constexpr std::uint32_t head_bytes_max = 32 * 1024;  // there may be cookies
+    // Generous, because browsers may send cookies.
+    static constexpr std::uint32_t head_bytes_max = 32 * 1024;
     static constexpr std::size_t target_bytes_max = 8192;
     static constexpr std::uint64_t body_bytes_max = 1024 * 1024;
 
@@ -50,7 +51,8 @@ private:
         request_.decode_target({target.data(), target.size()});
     }
     void on_field_impl(Field field, Text name, Text value, Code& error) override {
-        // Beast leaves other codings to us, and then finds the end of the body elsewhere.
+        // Refuse transfer codings other than "chunked". Beast would accept them, and then disagree
+        // with the client about where the body ends.
         if (field == Field::transfer_encoding && !boost::beast::iequals(value, "chunked"))
             error = Fault::bad_transfer_encoding;
         if (!is_header_done()) request_.fields.push_back({std::string(name), std::string(value)});
@@ -77,19 +79,22 @@ private:
     bool is_target_too_long_ = false;
 };
 
-// Beast calls the two functions below in place of those of the base class.
+// The input buffer of a request. Beast calls max_size() and commit() below instead of the base
+// class's.
 class RequestBuffer : public boost::beast::flat_buffer {
 public:
     RequestBuffer() { reserve(4096); }  // Beast reads as much at a time as there is room for
 
-    // The parser's limits count neither the fields that it has parsed, nor the frames of chunks.
+    // Limits the total bytes of a request. The parser's own limits count neither the fields that it
+    // has already parsed, nor the framing of chunks.
     std::size_t max_size() const {
         constexpr std::size_t request_bytes_max = std::size_t{1120} * 1024;
         return size() + (is_in_head() ? RequestParser::head_bytes_max : request_bytes_max) - received_;
     }
 
-    // Beast accepts only CRLF, but shell scripts often end the lines of a head with LF. RFC 9112,
-    // 2.2 allows that, and empty lines before the request. Leaves the body as it is.
+    // Turns LF into CRLF in the request's head, and drops leading empty lines. Beast accepts only
+    // CRLF, but shell scripts often end the lines of a head with LF. RFC 9112, 2.2 allows that, and
+    // empty lines before the request. Leaves the body as it is.
     void commit(std::size_t bytes) {
         received_ += bytes;
         std::string_view rest(static_cast<const char*>(data().data()) + size(), bytes);
@@ -113,7 +118,7 @@ private:
     std::size_t received_ = 0;
     bool has_begun_ = false;
     bool is_after_cr_ = false;
-    int line_ends_ = 0;  // in a row
+    int line_ends_ = 0;  // Consecutive line ends so far; two of them end the head.
 };
 
 }  // namespace memberlist::agent

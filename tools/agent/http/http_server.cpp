@@ -36,7 +36,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options,
     const SocketAddress address = bound_address(*socket);
     const AccessRules rules{
         .hosts = options.hosts, .token = options.token, .is_loopback = address.ip.is_loopback()};
-    // An eighth of the places is always left for commands and for monitoring.
+    // An eighth of the client slots is always left for commands and for monitoring.
     const int clients = options.clients_max;
     auto server = serve(
         std::move(*socket), std::move(node),

@@ -10,7 +10,8 @@ namespace memberlist::agent {
 
 namespace {
 
-// A page whose own name resolves to our address sends that name as the host (DNS rebinding).
+// Whether the request's host is an IP address or one of this agent's names. This prevents DNS
+// rebinding: a foreign page whose name resolves to our address sends that name as the host.
 bool is_own_host(const AccessRules& rules, std::string_view host) {
     const auto parts = HostPort::parse(host);
     if (!parts) return false;
@@ -19,7 +20,8 @@ bool is_own_host(const AccessRules& rules, std::string_view host) {
            std::any_of(rules.hosts.begin(), rules.hosts.end(), is_it);
 }
 
-// Browsers send no origin when they load our own page, and ours when that page sends a command. A
+// Whether the header Origin is absent or names this agent. Browsers send no origin when they load
+// our status page, and our own origin when that page sends a command. "https" is allowed because a
 // proxy may have received the request over TLS.
 bool is_own_origin(const HttpRequest& request) {
     const std::string_view origin = request.field("Origin");

@@ -1,5 +1,5 @@
 // Decides which requests --http answers. The rules keep out web pages of other sites, which a
-// browser on this host might let in, and everybody who may not run commands.
+// browser on this host might let in, and refuse commands from clients without permission.
 #pragma once
 
 #include <optional>
@@ -12,8 +12,9 @@ namespace memberlist::agent {
 
 struct AccessRules {
     std::vector<std::string> hosts = {};  ///< Names of this agent besides localhost.
-    std::string token = {};               ///< Required for commands; empty: none.
-    bool is_loopback = true;              ///< Whether only this host can connect.
+    /// The bearer token that commands require; empty if none is configured.
+    std::string token = {};
+    bool is_loopback = true;  ///< Whether only this host can connect.
 };
 
 // Returns why the request is refused, or nothing if it may be answered. Compares the token in

@@ -24,11 +24,13 @@ namespace memberlist::agent {
 class Routes {
 public:
     struct Options {
-        /// How many clients may follow events or the log. Allow fewer than the server has places.
+        /// How many clients may follow events or the log. Keep this below the server's limit on
+        /// clients.
         int followers_max = 4;
         /// How many clients may wait for a list of members, including the one being served.
         int listers_max = std::numeric_limits<int>::max();
-        /// The option that raises these two limits, for the error; empty: there is none.
+        /// The command-line option that raises these two limits, to be named in the error; empty if
+        /// there is none.
         std::string limit_option = {};
     };
 
@@ -60,8 +62,8 @@ private:
     UnusedParameters unused_parameters_;
     Handlers getters_;
     Handlers posters_;
-    // A list of thousands of members takes several times the memory of its text until it is text,
-    // so only one is made at a time.
+    // Lets only one member list be built at a time. As a JSON tree, a list of thousands of members
+    // takes several times the memory of its text.
     std::mutex list_;
     std::atomic<int> listers_{0};
     std::atomic<int> followers_{0};

@@ -13,7 +13,8 @@ bool names_argument(const HttpField& parameter, const std::vector<Argument>& arg
     return std::ranges::find(arguments, parameter.name, &Argument::name) != arguments.end();
 }
 
-// A program that sends an argument in both places gets what it has asked for, and keeps working.
+// Whether the body has the same value as the query parameter. A client that sends an argument in
+// both places gets what it has asked for, so it is not refused.
 bool repeats_body(const HttpField& parameter, const Json& body) {
     const auto given = body.find(parameter.name);
     if (given == body.end()) return false;
@@ -23,8 +24,9 @@ bool repeats_body(const HttpField& parameter, const Json& body) {
     return given->is_array() ? std::any_of(given->begin(), given->end(), is_same) : is_same(*given);
 }
 
-// Values may be secrets, so the log has only names. A key by itself reads as a name, without its
-// padding.
+// Returns a parameter's name for the log; values are never logged, because they may be secrets. A
+// bare encryption key in a query string parses as a name without its "=" padding, so such a name is
+// hidden.
 std::string logged_name(const std::string& name) {
     for (const char* const padding : {"", "=", "=="}) {
         if (tools::has_form_of_key(name + padding)) return "<a key>";

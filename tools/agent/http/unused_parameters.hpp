@@ -1,7 +1,7 @@
 // UnusedParameters: deals with the parameters of a query string that a command does not read.
 //
 // A POST takes its arguments from the body, and a stream skips those that it does not know. Neither
-// may succeed in silence as if the parameter had counted. Other parameters are not refused, because
+// may ignore a parameter silently, so the agent warns. Unknown parameters are not refused, because
 // proxies and scripts add their own. Remembers at most 64 names of 128 bytes. Thread-safe.
 #pragma once
 
@@ -16,9 +16,9 @@
 
 namespace memberlist::agent {
 
-// Checks the query of a POST against `body`, the arguments that it has there. Error:
-// `invalid_argument`, if a parameter names an argument of the command and the body does not say
-// the same.
+// Checks the query string of a POST against `body`, the arguments in its JSON body. Error:
+// `invalid_argument`, if a parameter names an argument of the command and the body does not have
+// the same value.
 Result<void> check_query_of_post(const Command& command, const HttpRequest& request, const Json& body);
 
 class UnusedParameters {

@@ -33,7 +33,8 @@ using ClientSocket = io::basic_stream_socket<io::generic::stream_protocol, Execu
 using Time = WebServer::Clock::time_point;
 
 constexpr auto usual_wait = 250ms;
-constexpr auto end_limit = 1s;  // for the rest of an answer, once the server stops
+// How long a client may take to read the rest of its answer once the server stops.
+constexpr auto end_limit = 1s;
 constexpr auto pauses_limit = 1min;
 
 class Session;
@@ -44,18 +45,19 @@ struct Shared {
     const std::function<void()> wake;
     std::list<Session*> sessions = {};  // the oldest first
     std::atomic<bool> is_stopping = false;
-    bool has_complained = false;  // that a thread could not be started
+    bool has_complained = false;  // Whether the failure to start a thread has been logged.
 };
 
-// One client. Its pending operation owns it, so an exception in any step disconnects it.
+// The connection of one client. The handler of its pending operation owns the session, so an
+// exception in any step disconnects the client.
 class Session : public std::enable_shared_from_this<Session> {
 public:
     Session(Shared& server, ClientSocket socket) : server_(server), socket_(std::move(socket)) {}
     ~Session() { server_.sessions.erase(place_); }
 
     void start() { http::async_read_header(socket_, buffer_, parser_, then(&Session::on_head)); }
-    // Goes on if an answer or messages are ready, and enforces the limits on time. Returns when the
-    // next limit ends. May destroy this object, as may give_up().
+    // Sends the answer or the stream's messages if they are ready, and enforces the time limits.
+    // Returns the next deadline. May destroy this object, as may give_up().
     Time check(Time now);
     bool is_slow(Time now) const {
         return phase_ != Phase::command && phase_ != Phase::stream && now >= slow_at_;
@@ -87,19 +89,21 @@ private:
     HttpRequest request_;
     RequestParser parser_{request_};
     RequestBuffer buffer_;
-    bool has_body_ = false;  // more may arrive than we read
+    // Whether the request has a body, which may still be arriving after we have answered.
+    bool has_body_ = false;
     HttpResponse response_;
     std::string output_;
-    std::string_view unsent_;  // of `output_`
+    std::string_view unsent_;  // The part of `output_` that is not sent yet.
 
     Phase phase_ = Phase::head;
-    Time began_ = options_.now();  // the request, and later its command
+    Time began_ = options_.now();  // When the request began; later, when its command began.
     Time deadline_ = began_ + options_.timeouts.head;
     Time slow_at_ = began_ + usual_wait;
-    Time end_ = Time::max();  // once the server stops
+    Time end_ = Time::max();  // The final deadline, which is set once the server stops.
     std::chrono::milliseconds paused_{0};
 
-    std::shared_ptr<Session> parked_;  // owns this object while it waits for check()
+    // Keeps this session alive while it has no pending operation and waits for check().
+    std::shared_ptr<Session> parked_;
     std::atomic<bool> is_answered_ = false;
     std::jthread command_;
     const std::list<Session*>::iterator place_ = server_.sessions.insert(server_.sessions.end(), this);
@@ -125,7 +129,8 @@ Time Session::check(Time now) {
     return std::min(deadline_, end_);
 }
 
-// A client whose body is late is told so.
+// Closes the connection. If the client's body is late, only cancels the read, so that on_body() can
+// answer with the status 408.
 void Session::give_up() {
     error_code ignored;
     if (phase_ == Phase::body) {
@@ -147,13 +152,13 @@ void Session::on_head(error_code error, std::size_t) {
     } else if (options_.check) {
         request_.fault = options_.check(request_);
     }
-    // HTTP/1.0 has neither this header nor interim answers.
+    // HTTP/1.0 has neither the header Expect nor interim responses such as "100 Continue".
     const std::string_view expected = request_.is_http_1_0 ? "" : request_.field("Expect");
     if (!request_.fault && !expected.empty() && !equals_ignoring_case(expected, "100-continue"))
         request_.fault = {417, "the header Expect must be 100-continue"};
     if (error || request_.fault || !has_body_) return on_body(error, 0);
 
-    // This does not block, because nothing has been sent yet.
+    // The write below cannot block, because the socket's send buffer is still empty.
     constexpr std::string_view invitation = "HTTP/1.1 100 Continue\r\n\r\n";
     if (!expected.empty()) socket_.write_some(io::buffer(invitation.data(), invitation.size()), error);
     if (error) return;
@@ -213,7 +218,8 @@ void Session::on_sent(error_code error, std::size_t bytes) {
     if (error) return;
     unsent_.remove_prefix(bytes);
     if (!unsent_.empty()) {
-        // Only the system limits the pauses of a follower; see HttpTimeouts::stall.
+        // A stream has no deadline here: only the kernel disconnects a follower that stops reading
+        // (see HttpTimeouts::stall).
         deadline_ = phase_ == Phase::stream ? Time::max() : options_.now() + options_.timeouts.pause;
         socket_.async_write_some(io::buffer(unsent_.data(), unsent_.size()), then(&Session::on_sent));
     } else if (response_.next) {
@@ -227,9 +233,11 @@ void Session::on_sent(error_code error, std::size_t bytes) {
     }
 }
 
-// A quiet stream gets comments, because only a failed write shows that its reader has gone.
+// Sends the stream's next messages. A quiet stream gets an empty server-sent comment from time to
+// time, because only a failed write shows that its reader has gone.
 void Session::send_messages() {
-    std::string text = response_.next();  // an empty chunk ends the stream
+    // `text` stays empty only if the server stops; the empty chunk then ends the stream.
+    std::string text = response_.next();
     if (text.empty() && server_.is_stopping) {
         response_.next = nullptr;
     } else if (text.empty()) {
@@ -242,14 +250,15 @@ void Session::send_messages() {
     send(request_.is_http_1_0 ? std::move(text) : body_chunk(text));
 }
 
-// If we closed a connection with unread input, the system would discard the answer.
+// Reads and discards the client's remaining input. Closing a connection with unread input would
+// reset it, and the client could lose the answer.
 void Session::linger(error_code error, std::size_t) {
     if (!error) socket_.async_read_some(buffer_.prepare(4096), then(&Session::linger));
 }
 
 }  // namespace
 
-// Accepts clients and keeps the time for all of them. Sleeps while there are none.
+// Accepts clients and enforces their deadlines. Sleeps while there are no clients.
 class WebServer::Loop {
 public:
     Loop(serf::rpc::Socket socket, Options options)
@@ -290,19 +299,20 @@ private:
             if (!is_interrupted_.exchange(true)) io::post(io_, [this] { due_ = Time::min(); });
         } catch (const std::bad_alloc&) {
             is_interrupted_ = false;
-            io_.stop();  // needs no memory
+            io_.stop();  // Unlike post(), stop() wakes the loop without allocating.
         }
     }
 
     void step() {
-        io_.restart();  // see interrupt()
+        io_.restart();  // interrupt() stops `io_` if it runs out of memory.
         const Time now = shared_.options.now();
         if (now >= due_) {
             is_interrupted_ = false;
             Time due = now + usual_wait;
             for (auto next = shared_.sessions.begin(); next != shared_.sessions.end();)
                 due = std::min(due, (*next++)->check(now));
-            due_ = std::max(due, shared_.options.now() + 10ms);  // leaves time for the sockets
+            // Check at most every 10 ms, which leaves time to serve the sockets.
+            due_ = std::max(due, shared_.options.now() + 10ms);
         }
         accepts_.resume();
         has_clients_ = !shared_.sessions.empty();
@@ -319,7 +329,7 @@ private:
         const int client = accept_client(socket_.descriptor());
         if (client < 0) return errno == EAGAIN;
         watch_client(client);
-        // This fails for Unix sockets.
+        // Ignore the result: the limit cannot be set on a Unix socket.
         static_cast<void>(os::limit_unacknowledged(client, shared_.options.timeouts.stall));
         ClientSocket socket(io_.get_executor());
         try {
@@ -334,7 +344,7 @@ private:
 
     const serf::rpc::Socket socket_;
     Shared shared_;
-    Time due_ = Time::min();  // for the next check of the sessions
+    Time due_ = Time::min();  // When the sessions must be checked next.
     std::atomic<bool> has_clients_ = false;
     std::atomic<bool> is_interrupted_ = false;
     io::io_context io_{1};

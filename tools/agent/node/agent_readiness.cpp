@@ -34,7 +34,8 @@ std::string AgentReadiness::obstacle() {
         if (const std::string missing = requirement(); !missing.empty())
             all.append(all.empty() ? "" : "; ").append(missing);
     }
-    // A later outage of a peer or of Consul would take all agents out of service together.
+    // Once met, the requirements are never checked again. Otherwise, a later outage of a peer or of
+    // Consul would take all agents out of service together.
     if (all.empty()) requirements_.clear();
     return all;
 }
@@ -55,7 +56,8 @@ void report_ready() {
     if (name.empty() || name.size() >= sizeof address.sun_path) return;
     address.sun_family = AF_UNIX;
     name.copy(address.sun_path, name.size());
-    if (name.starts_with('@')) address.sun_path[0] = '\0';  // an abstract socket
+    // A leading "@" names a socket in Linux's abstract namespace.
+    if (name.starts_with('@')) address.sun_path[0] = '\0';
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
     const int descriptor = os::open_socket(AF_UNIX, SOCK_DGRAM);
     if (descriptor < 0) return;

@@ -13,18 +13,21 @@
 
 namespace memberlist::agent {
 
-// The first node of a cluster often finds only itself among the seeds.
+// Whether every seed of a join turned out to be this node itself, as is common for the first node
+// of a cluster.
 bool has_found_only_itself(const JoinSummary& summary);
 
-// The agent is ready once it has joined and meets each requirement, and no longer while it leaves.
-// Thread-safe.
+// The agent is ready once it has joined and meets each requirement, and stops being ready when it
+// begins to leave. Thread-safe.
 class AgentReadiness {
 public:
-    // With `needs_member`, it has joined only once it lists another member or is its own only seed.
-    // That is for a node without `founding_delay`, which founds a cluster at its first failure.
+    // If `needs_member`, the agent counts as joined only once it lists another member, or finds
+    // that it is its own only seed. This is for a node without `founding_delay`, which founds a
+    // cluster as soon as its first join fails.
     explicit AgentReadiness(bool needs_member) : has_joined_(!needs_member) {}
 
-    // `event`: memberlist's or Serf's. `members`: how many members this node lists after it.
+    // `event` is an event of memberlist or of Serf. `members` is how many members this node lists
+    // after the event.
     template <class AnyEvent>
     void on_event(const AnyEvent& event, std::size_t members) {
         const auto* const tried = std::get_if<SeedsTried>(&event);
@@ -32,7 +35,8 @@ public:
     }
     void on_leave();
 
-    // Returns what is missing, or an empty text.
+    // A condition for readiness. Returns what is still missing, or an empty text if the condition
+    // is met.
     using Requirement = std::function<std::string()>;
     // `requirement` is destroyed when the agent becomes ready or leaves.
     void require(Requirement requirement);

@@ -10,7 +10,8 @@
 
 namespace memberlist::agent {
 
-// Without --service or --service-prune, it only removes what an earlier run has left, if it can.
+// Without --service or --service-prune, this only tries to remove the services that the agent
+// registered before its restart, and ignores a failure.
 Result<std::unique_ptr<AgentServices>> AgentServices::start(const serf::Serf& node,
                                                             const ConsulOptions& options,
                                                             const LogSink& log) {
@@ -29,7 +30,7 @@ Result<std::unique_ptr<AgentServices>> AgentServices::start(const serf::Serf& no
     try {
         return std::make_unique<AgentServices>(std::move(*registration), options, self.address.ip,
                                                Logger(log, LogLevel::info, self.name));
-    } catch (const std::system_error& lack) {  // of threads
+    } catch (const std::system_error& lack) {  // A thread for a check could not be started.
         return Error{lack.code(), "--service-check: " + lack.code().message()};
     }
 }
@@ -39,7 +40,8 @@ AgentServices::AgentServices(std::unique_ptr<serf::ConsulRegistration> registrat
     : log_(std::move(log)), registration_(std::move(registration)) {
     for (const serf::ConsulService& service : options.services)
         services_.push_back({.name = service.name, .id = consul::id_of(service)});
-    const std::lock_guard lock(mutex_);  // no result counts before all checks are listed
+    // Hold the lock so that no check's result is published before all checks are listed.
+    const std::lock_guard lock(mutex_);
     for (const ServiceCheck& check : options.checks) {
         const serf::ConsulService& service = options.services.at(check.service);
         ServiceState& state = services_.at(check.service);
@@ -111,7 +113,7 @@ void AgentServices::on_checked(ServiceState& service, std::size_t check, HealthR
 void AgentServices::publish(const ServiceState& service, const HealthReport& before) {
     const HealthReport report = service.report();
     if (report == before) return;
-    // It has the id.
+    // set_health() fails only for an unknown id, and the registration has this service.
     std::ignore = registration_->set_health(service.id, report.health, report.note);
     const std::string health(consul::health_name(report.health));
     const bool is_as_intended = service.maintenance || report.health == serf::ConsulHealth::passing;
@@ -120,7 +122,8 @@ void AgentServices::publish(const ServiceState& service, const HealthReport& bef
                fields);
 }
 
-// The registration's wait cannot be interrupted, so short ones keep stop() quick.
+// Waits until Consul has confirmed all changes. wait_until_synced() cannot be interrupted, so it is
+// called with short timeouts, which keeps stop() quick.
 Result<void> AgentServices::await_consul(Duration timeout) const {
     constexpr Duration slice = std::chrono::milliseconds(100);
     for (Duration left = timeout; !is_stopped_; left -= slice) {

@@ -17,8 +17,9 @@ namespace memberlist::agent {
 struct ServiceState {
     std::string name;
     std::string id;
-    std::optional<std::string> maintenance = {};  ///< Its reason, which may be empty.
-    std::vector<HealthReport> checks = {};        ///< The last result of each.
+    /// Set during maintenance, to its reason, which may be empty.
+    std::optional<std::string> maintenance = {};
+    std::vector<HealthReport> checks = {};  ///< The latest result of each health check.
 
     HealthReport report() const { return decide_health(maintenance, checks); }
 };
@@ -33,12 +34,12 @@ public:
                   const IpAddress& advertised, Logger log);
 
     std::vector<ServiceState> states() const;
-    // Returns an empty text once Consul has listed all services.
+    // Returns why Consul does not list all services yet, or an empty text once it has listed them.
     std::string why_unregistered() const;
     // Begins maintenance, or ends it if there is no `reason`, and waits until Consul has the
-    // result. `service` is a name or an id; without one, all are meant. Errors:
+    // result. `service` is a name or an id; if it is absent, all services are affected. Errors:
     // - `invalid_argument`: there is no such service.
-    // - `timed_out`: the change holds, and is written later.
+    // - `timed_out`: the change stays in effect, and is written to Consul later.
     // - `shutting_down`
     Result<void> set_maintenance(const std::optional<std::string>& service,
                                  const std::optional<std::string>& reason, Duration timeout);
@@ -52,7 +53,8 @@ private:
     std::string names() const;
 
     const Logger log_;
-    mutable std::shared_mutex in_use_;  // shared by public calls, so that stop() waits for them
+    // Public calls hold this lock shared, so that stop() waits for them to return.
+    mutable std::shared_mutex in_use_;
     std::atomic<bool> is_stopped_ = false;
     std::unique_ptr<serf::ConsulRegistration> registration_;
     mutable std::mutex mutex_;  // guards the maintenance and the checks in `services_`

@@ -17,7 +17,8 @@ Result<AgentTables::Lease> AgentTables::open(Memberlist& node, const std::string
     return found->second.table;
 }
 
-// Reading opens a table, even under a mistyped name. Nothing is lost with one that is empty.
+// Closes the least recently used table that is empty and not leased, which loses no data. Such
+// tables accumulate because reading opens a table, even under a mistyped name.
 bool AgentTables::close_one_unused() {
     auto oldest = tables_.end();
     for (auto entry = tables_.begin(); entry != tables_.end(); ++entry) {
@@ -45,7 +46,8 @@ Result<void> AgentTables::await_catch_up(Table& table, Duration timeout) {
     if (is_full)
         return Error{Errc::limit_exceeded, std::to_string(waiting_readers_max) +
                                                " clients already wait for tables; try again later"};
-    // A sync fails if members are omitted, but the table has then caught up as far as it can.
+    // sync() fails if some members' entries exceed the table's limits and are omitted. The table
+    // has then still caught up as far as it can.
     const Result<void> synced = table.sync(timeout);
     return table.is_caught_up() ? Result<void>() : synced;
 }

@@ -17,20 +17,22 @@ public:
     using Lease = std::shared_ptr<Table>;
     // Counts as a running search for as long as it is held.
     using Permit = std::shared_ptr<void>;
-    // Each costs a request per probe interval.
+    // The limit on open tables. Each open table costs a request per probe interval.
     static constexpr std::size_t tables_max = 256;
-    // More would take the places of the clients of /healthz and /readyz.
+    // The limit on clients that wait for a table to catch up. More would use up the HTTP slots that
+    // /healthz and /readyz need.
     static constexpr int waiting_readers_max = 32;
-    // A search holds a copy of one table's entries at a time.
+    // The limit on concurrent searches, each of which holds a copy of one table's entries.
     static constexpr int searches_max = 2;
 
     explicit AgentTables(const TableLimits& limits) : limits_(limits) {}
 
-    // Errors: those of Table::status(), and `limit_exceeded`.
+    // Returns the table `name`, and opens it if necessary. Errors: those of Table::status(), and
+    // `limit_exceeded` if too many tables are open.
     Result<Lease> open(Memberlist& node, const std::string& name);
     Tables all();
-    // Returns at once if the table is caught up. Errors: `timed_out`, `shutting_down`, and
-    // `limit_exceeded` if too many wait.
+    // Waits until the table has caught up with the other members. Errors: `timed_out`,
+    // `shutting_down`, and `limit_exceeded` if too many clients are waiting.
     Result<void> await_catch_up(Table& table, Duration timeout);
     // Error: `limit_exceeded`, if too many searches are running.
     Result<Permit> admit_search();

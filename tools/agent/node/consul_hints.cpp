@@ -40,7 +40,9 @@ void ConsulHints::on_member(const Node& member) {
         return;
     auto tags = tools::tags_in(member.meta);
     if (!tags || !tags->contains("dc")) return;
-    is_in_consul_ = member.name == name_;  // the user has set the tags by hand
+    // If the member with Consul's tags is this node, the user has set them by hand and needs no
+    // hint.
+    is_in_consul_ = member.name == name_;
     if (is_in_consul_ || (*tags)["role"] != "consul") return;
     has_named_option_ = true;
     const std::string_view build = (*tags)["build"];

@@ -1,5 +1,5 @@
-// ConsulHints: says once in the log what to type, if the agent meets Consul without --consul, or
-// tries to join one of Consul's other ports. For the node's thread.
+// ConsulHints: logs once which options to use if the agent meets Consul without --consul, or tries
+// to join one of Consul's other ports. Use it only on the node's thread.
 #pragma once
 
 #include "base/logger.hpp"
@@ -9,7 +9,8 @@ namespace memberlist::agent {
 
 struct Options;
 
-// Warns if Consul's own agent may run on this host, and have the same default name as we.
+// Warns if Consul's own agent may be running on this host under the same default name as this
+// agent.
 void warn_of_shared_name(const Options& options, const Logger& log);
 // The message of a `bind_failed`, with what to do if Consul's own agent may have the port.
 std::string explain_bind_failure(const Error& error, const Options& options);

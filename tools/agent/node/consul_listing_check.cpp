@@ -16,7 +16,8 @@ constexpr std::size_t quick_looks = 12;
 constexpr Duration unlisted_pause_max = std::chrono::minutes(10);
 
 std::vector<std::string> live_servers(const serf::Serf& serf) {
-    constexpr std::size_t servers_max = 7;  // the most that Consul recommends; they fit a query
+    // Consul recommends at most seven servers, and that many names fit into a query.
+    constexpr std::size_t servers_max = 7;
     std::vector<std::string> servers;
     serf::visit_known_members(serf, [&](const serf::KnownMember& member) {
         if (member.status == serf::MemberStatus::alive && serf::find_tag(member.metadata, "role") == "consul")
@@ -26,14 +27,15 @@ std::vector<std::string> live_servers(const serf::Serf& serf) {
     return servers;
 }
 
-// Whether most of those that answer list us. nullopt: none has answered.
+// Returns whether most of the servers that answer list this node, or nullopt if none answers.
 std::optional<bool> ask_servers(serf::Serf& serf, std::vector<std::string> servers) {
     const auto recognition = serf.recognition({.nodes = std::move(servers), .tags = {}, .is_direct = true});
     if (!recognition || (recognition->by.empty() && recognition->not_by.empty())) return std::nullopt;
     return recognition->by.size() > recognition->not_by.size();
 }
 
-// We refuse the members of another datacenter, as they refuse us, so there is nobody to ask.
+// Whether this node is alone and has refused other members. That happens with the wrong datacenter:
+// both sides refuse each other, so there is no server to ask.
 bool has_refused_everybody(const Memberlist& list) {
     const auto drops = list.stats().drops;
     return list.member_count() == 1 && std::any_of(drops.begin(), drops.end(), [](const DropCount& drop) {
@@ -43,8 +45,8 @@ bool has_refused_everybody(const Memberlist& list) {
 
 }  // namespace
 
-// Asks only servers, because other clients may list a node that these refuse. While we are listed,
-// one server's word is enough, and they take turns.
+// Asks only servers, because other clients may list a node that the servers refuse. While this node
+// is listed, one server's confirmation is enough, and the servers are asked in turn.
 std::optional<bool> ConsulListingCheck::is_listed() {
     const auto servers = live_servers(serf_);
     if (servers.empty())

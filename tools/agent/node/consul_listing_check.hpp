@@ -14,8 +14,8 @@ public:
     // `events` outlives this object.
     ConsulListingCheck(serf::Serf serf, EventPrinter& events) : serf_(std::move(serf)), events_(events) {}
 
-    // Asks the servers, and reports what has changed, unless `stop` is requested meanwhile.
-    // Returns how long to wait until the next look.
+    // Asks Consul's servers whether they list this node, and reports a change, unless `stop` is
+    // requested meanwhile. Returns how long to wait until the next check.
     Duration look(const std::stop_token& stop = {});
 
 private:
@@ -25,10 +25,12 @@ private:
     EventPrinter& events_;
     std::optional<bool> was_listed_;
     std::size_t turn_ = 0;
-    std::size_t unlisted_looks_ = 0;  // in a row
+    // Consecutive checks in which there were live servers, and this node was not known to be
+    // listed.
+    std::size_t unlisted_looks_ = 0;
 };
 
-// Looks again and again. Returns when `stop` is requested.
+// Runs a ConsulListingCheck periodically until `stop` is requested.
 void watch_consul(const std::stop_token& stop, const serf::Serf& serf, EventPrinter& events);
 
 }  // namespace memberlist::agent

@@ -11,7 +11,8 @@ bool Guest::should_relay(BytesView message) {
     const bool is_alertmanagers = tools::is_alertmanager_message(message);
     if (is_alertmanagers) on_alertmanager();
     if (relays_) return *relays_;
-    // A packet does not show whether it is gossip, so the line cannot claim that it is.
+    // A packet does not show whether its message is gossip or was sent directly, so the log line
+    // says "if".
     if (!is_in_alertmanager_ && !std::exchange(has_named_option_, true))
         log_.info(
             "application messages arrive in packets, and this agent does not pass them on; if the "
@@ -33,7 +34,8 @@ void Guest::on_event(const Memberlist& node, const Event& event) {
     if (const auto* const updated = std::get_if<NodeUpdated>(&event)) check_zone(updated->node);
 }
 
-// With zone-aware routing, dskit's metadata is a version, a role, and a zone after its length.
+// Warns once if a member uses dskit's zone-aware routing. Its metadata then consists of a version
+// byte, a role byte, a length byte and the zone's name.
 void Guest::check_zone(const Node& member) {
     const Bytes& meta = member.meta;
     const bool has_zone =
@@ -62,7 +64,7 @@ void Guest::on_alertmanager() {
         "turns this off");
 }
 
-// Waits a moment, because the members of a join are reported one by one.
+// Calls check_name() after a short delay, because the members of a join are reported one by one.
 void Guest::check_name_soon(Memberlist node) {
     constexpr std::chrono::milliseconds delay{100};
     if (has_warned_of_name_ || std::exchange(is_name_check_due_, true)) return;
@@ -72,8 +74,9 @@ void Guest::check_name_soon(Memberlist node) {
     });
 }
 
-// Only its default name shows that a member is an Alertmanager. If no member has one, any of them
-// may be, except those that have taken our advice.
+// Warns if our name sorts before an Alertmanager's. An Alertmanager can be recognized only by its
+// default name. If no member has such a name, any member may be an Alertmanager, except those whose
+// name begins with "~", as this warning advises.
 void Guest::check_name(const Memberlist& list) {
     std::string last_default;
     std::string last_chosen;

@@ -1,7 +1,7 @@
 // Guest: keeps the agent from harming the cluster of another program. It decides what to relay
-// (--relay), recognizes a cluster of Alertmanagers, and says each thing once in the log.
+// (--relay), recognizes a cluster of Alertmanagers, and logs each hint only once.
 //
-// For the node's thread, except why_no_topics().
+// Use it only on the node's thread, except for why_no_topics().
 #pragma once
 
 #include <atomic>
@@ -22,15 +22,17 @@ public:
           name_(config.name),
           log_(config.log, config.log_level, config.name) {}
 
-    // For Config::relay.
+    // Implements Config::relay: whether to pass on an application's gossip message.
     bool should_relay(BytesView message);
-    // For Config::relay_state. The state of an unknown application may be about its sender alone.
+    // Implements Config::relay_state. An unknown application's state is not relayed, because it may
+    // describe only its sender.
     bool should_relay_state() const {
         return relays_.value_or(true) && (has_transport_ || is_in_alertmanager_);
     }
-    // For Delegate::merge_remote_state().
+    // Call this from Delegate::merge_remote_state(), to recognize an Alertmanager by its state.
     void on_state(BytesView state);
-    // For Config::on_event. The first event, our own join, comes before any message.
+    // Call this from Config::on_event. The first event, this node's own join, comes before any
+    // message.
     void on_event(const Memberlist& node, const Event& event);
 
     // Returns why the agent sends nothing on topics, or an empty text if it may.

@@ -23,7 +23,7 @@ constexpr std::chrono::seconds filter_time_max(5);  // for compiling and matchin
 constexpr std::size_t expression_bytes_max = 8'192;
 constexpr std::int64_t expression_memory_max = std::int64_t{1} << 20;
 
-// Null matches any text.
+// A compiled regular expression. A null pointer matches any text.
 using Expression = std::unique_ptr<re2::RE2>;
 
 struct Filters {
@@ -36,7 +36,8 @@ Error too_slow() {
     return {Errc::timed_out, "the filters take too long: the limit is five seconds; use simpler expressions"};
 }
 
-// Like Go, adds no parentheses, so "a|b" matches texts that begin with "a" or end with "b".
+// Compiles "^text$". Like Go, adds no parentheses, so "a|b" matches texts that begin with "a" or
+// end with "b".
 Result<void> compile(const std::string& text, Clock::time_point deadline, Expression& expression) {
     if (text.size() > expression_bytes_max)
         return Error{Errc::invalid_argument, "a filter is longer than 8 KiB"};
@@ -75,7 +76,8 @@ bool finds(const Expression& expression, std::string_view text) {
            re2::RE2::PartialMatch(re2::StringPiece(text.data(), text.size()), *expression);
 }
 
-// `values`: those that the member has for the tags of `filters`, in their order.
+// Whether the member passes all filters. `values` has the member's value for each tag in
+// `filters.tags`, in the same order.
 bool matches(const Filters& filters, const serf::KnownMember& member,
              const std::vector<std::string_view>& values) {
     const auto finds_value = [](const auto& tag, std::string_view value) { return finds(tag.second, value); };
@@ -91,7 +93,8 @@ Result<void> visit_matching_members(const serf::Serf& serf, const serf::MemberEx
     Filters filters;
     if (auto compiled = compile_all(expressions, begin + filter_time_max, filters); !compiled)
         return compiled;
-    // Only the expressions count: reading very many tags takes long, too, but is nobody's mistake.
+    // Only compiling and matching count toward the time limit. Reading very many tags is slow, too,
+    // but is not the fault of the client's expressions.
     Clock::duration spent = Clock::now() - begin;
     std::vector<std::string_view> values;
     serf::visit_known_members(serf, [&](const serf::KnownMember& member) {

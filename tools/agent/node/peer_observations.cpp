@@ -31,7 +31,8 @@ void PeerObservations::on_event(const serf::Event& event) {
 }
 
 void PeerObservations::on_ping_complete(const Node& peer, Duration round_trip, BytesView) {
-    if (peer.state == NodeState::dead || peer.state == NodeState::left) return;  // too late
+    // Ignore an answer that arrives after the member has gone.
+    if (peer.state == NodeState::dead || peer.state == NodeState::left) return;
     const std::lock_guard lock(mutex_);
     round_trips_.insert_or_assign(peer.name, round_trip);
 }
@@ -59,7 +60,8 @@ std::vector<PeerObservations::Departure> PeerObservations::departures() const {
 }
 
 void PeerObservations::note_departure(Node node) {
-    note_return(node.name);  // a member that failed may be declared to have left
+    // Remove any earlier departure: a failed member may later be declared to have left.
+    note_return(node.name);
     const std::lock_guard lock(mutex_);
     round_trips_.erase(node.name);
     departures_.push_back({std::move(node), std::chrono::system_clock::now()});

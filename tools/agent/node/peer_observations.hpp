@@ -19,17 +19,18 @@ namespace memberlist::agent {
 class PeerObservations final : public PingDelegate {
 public:
     struct Departure {
-        Node node;  ///< Its last known data.
+        Node node;  ///< The member's last known data.
         std::chrono::system_clock::time_point time;
     };
 
-    // Pass every event. The node calls on_ping_complete() itself; with --serf, Serf measures
-    // instead.
+    // Call on_event() with every event. The node calls on_ping_complete() itself, except with
+    // --serf, where Serf measures round-trip times.
     void on_event(const Event& event);
     void on_event(const serf::Event& event);
     void on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) override;
 
-    // An operator has declared that the failed member has left, which causes no event.
+    // Records that an operator has declared a failed member to have left. No event reports that
+    // change.
     void on_removed(std::string_view name);
 
     // How long the member took to answer our latest probe of it.

@@ -12,9 +12,11 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr int rounds_max = 2;  // more questions at the same time are ignored
+// The limit on queries that are handled at the same time; further ones are ignored.
+constexpr int rounds_max = 2;
 
-// Anybody can send such data. The reader limits how deeply it is nested.
+// Decodes the names of the members to ping from a query. Any member can send this data, so it is
+// read with rpc::Reader, which limits the nesting depth.
 std::vector<std::string> names_in(BytesView data) {
     serf::rpc::Reader reader(data.size());
     reader.add(data);
@@ -22,7 +24,7 @@ std::vector<std::string> names_in(BytesView data) {
     std::vector<std::string> list;
     if (reader.next(names) != Errc::ok || !names.is_array() || names.size() > reachability_members_max)
         return list;
-    // Each member once, or else one question could flood it.
+    // Skip repeated names, or else one query could flood a member with pings.
     for (const auto& name : names) {
         if (name.is_string() && std::find(list.begin(), list.end(), name.get<std::string>()) == list.end())
             list.push_back(name.get<std::string>());
@@ -32,7 +34,8 @@ std::vector<std::string> names_in(BytesView data) {
 
 }  // namespace
 
-// One question. The callbacks of its pings share it, and the last one answers.
+// The handling of one reachability query. The callbacks of its pings share this object, and its
+// destructor sends the answer when the last callback has finished.
 class ReachabilityAnswers::Round {
 public:
     Round(const serf::Serf& serf, const serf::Query& query, std::shared_ptr<int> running)
@@ -50,9 +53,9 @@ public:
     Round(const Round&) = delete;
     Round& operator=(const Round&) = delete;
 
-    // Asks the members that did not answer over UDP for an acknowledgement. The question reaches
-    // them through others, too, but the acknowledgement comes directly. If it arrives, only the
-    // packets from us to them are lost.
+    // Asks the members that did not answer over UDP for an acknowledgement. The request is
+    // gossiped, so it reaches them through other members, too, but the acknowledgement comes
+    // directly. If it arrives, only the packets from us to them are lost.
     static void listen(const std::shared_ptr<Round>& round) {
         constexpr std::chrono::milliseconds timeout{1'500};
         std::vector<std::string> silent;
@@ -93,7 +96,8 @@ bool ReachabilityAnswers::handle(const serf::Serf& serf, const serf::Event& even
                  " at a time");
         return true;
     }
-    // With --profile wan, a node's own timeout is longer than the member that asks will wait.
+    // Use a fixed timeout: with --profile wan, the node's probe timeout is longer than the asking
+    // member waits.
     constexpr std::chrono::seconds ping_timeout{1};
     const auto round = std::make_shared<Round>(serf, *query, running_);
     for (std::size_t i = 0; i < round->names.size(); ++i) {

@@ -19,11 +19,11 @@ constexpr char answers_packets = 1;
 constexpr char answers_streams = 2;
 constexpr char sends_packets = 4;
 
-// For the node's thread.
+// Use it only on the node's thread.
 class ReachabilityAnswers {
 public:
-    // Returns false if `event` is something else. The answer follows when all pings have ended, or
-    // up to two seconds later if some have failed.
+    // Starts the pings if `event` is a reachability query, and returns false otherwise. The answer
+    // follows when all pings have ended, or up to two seconds later if some have failed.
     bool handle(const serf::Serf& serf, const serf::Event& event);
 
 private:

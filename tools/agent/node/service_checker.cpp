@@ -16,7 +16,7 @@ HealthReport ServiceChecker::run(const std::stop_token& stop, Duration timeout) 
     try {
         if (!url_) return check_tcp(why_give_up);
         return check_http(*url_, [&](const CheckUrl& url) { return get(url, timeout, why_give_up); });
-    } catch (const std::system_error& lack) {  // of threads or descriptors
+    } catch (const std::system_error& lack) {  // The system has run out of threads or descriptors.
         return {serf::ConsulHealth::critical, "the agent cannot run the check: " + lack.code().message()};
     }
 }
@@ -61,7 +61,8 @@ Result<void> ServiceChecker::dial(const std::string& host, std::uint16_t port,
         failures.push_back(connection_.open({ip, port}, tls, why_give_up));
         if (!failures.back()) return {};
     }
-    // The note must not depend on the order of DNS records. A fault of TLS says the most.
+    // Choose the error to report independently of the order of the DNS records, so that the check's
+    // note stays the same. Prefer a TLS error, which is the most informative.
     return Error(std::ranges::min(failures, {}, [](const std::error_code& failure) {
         return std::pair(!transports::is_tls_failure(failure), failure.value());
     }));

@@ -1,7 +1,8 @@
 // ServiceChecker: carries out one check of --service-check. Not thread-safe.
 //
-// Each run opens a new connection, as Consul's checks do: an old one can outlive the listener.
-// HTTPS trusts the authorities of the system. Consul's token and certificates are never used.
+// Each call of run() opens a new connection, as Consul's checks do, because an old connection can
+// outlive the service's listener. HTTPS trusts the authorities of the system. Consul's token and
+// certificates are never used.
 #pragma once
 
 #include <stop_token>
@@ -13,13 +14,16 @@ namespace memberlist::agent {
 
 class ServiceChecker {
 public:
-    static constexpr std::chrono::seconds usual_timeout{10};  // Consul's
+    // The default timeout of Consul's checks.
+    static constexpr std::chrono::seconds usual_timeout{10};
 
-    // Dials `host` at `port` unless there is a `url`.
+    // With a `url`, the check is an HTTP GET. Otherwise, it opens a TCP connection to `host` at
+    // `port`.
     ServiceChecker(std::string host, std::uint16_t port, std::optional<CheckUrl> url)
         : host_(std::move(host)), port_(port), url_(std::move(url)) {}
 
-    // Blocks. Returns at once when `stop` is requested; the report then means nothing.
+    // Runs the check once, and blocks meanwhile. Returns at once when `stop` is requested; the
+    // report then means nothing.
     HealthReport run(const std::stop_token& stop, Duration timeout = usual_timeout);
 
 private:
@@ -33,7 +37,8 @@ private:
     const std::uint16_t port_;
     const std::optional<CheckUrl> url_;
     consul::HttpConnection connection_;
-    std::shared_ptr<transports::Tls> tls_;  // kept, because reading the authorities is slow
+    // Kept between checks, because loading the certificate authorities is slow.
+    std::shared_ptr<transports::Tls> tls_;
     std::string tls_host_;
 };
 

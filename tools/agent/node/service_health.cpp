@@ -35,7 +35,7 @@ HealthReport decide_health(const std::optional<std::string>& maintenance,
 
 // The note names only the first URL, because those of redirects may differ each time.
 HealthReport check_http(const CheckUrl& url, FunctionRef<Result<CheckAnswer>(const CheckUrl&)> get) {
-    constexpr int requests_max = 10;  // as in Go's client
+    constexpr int requests_max = 10;  // Go's HTTP client has the same limit on redirects.
     const std::string subject = "GET " + url.without_query() + ": ";
     Result<CheckUrl> next = url;
     for (int requests = 0; requests < requests_max; ++requests) {

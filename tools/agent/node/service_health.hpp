@@ -11,23 +11,24 @@
 
 namespace memberlist::agent {
 
-// Of one check, or of a whole service.
+// The health of one check, or of a whole service.
 struct HealthReport {
     serf::ConsulHealth health = serf::ConsulHealth::critical;
-    /// Each new note is a write on all of Consul's servers, so it has no time and no answer's body.
+    /// The text that Consul shows. Each change of it causes a write on all of Consul's servers, so
+    /// it contains neither a time nor a response body.
     std::string note = {};
 
     friend bool operator==(const HealthReport&, const HealthReport&) = default;
 };
 
-// `maintenance` is its reason, and overrides the checks. Otherwise, the first of the worst checks
-// decides. A service without checks is passing.
+// Returns a service's health. If `maintenance` is set, the service is critical, with that reason.
+// Otherwise, the first of the worst checks decides. A service without checks is passing.
 HealthReport decide_health(const std::optional<std::string>& maintenance,
                            std::span<const HealthReport> checks);
 
 struct CheckAnswer {
     unsigned status = 0;
-    std::string location = {};  ///< Of a redirect.
+    std::string location = {};  ///< The header Location, if the answer is a redirect.
 };
 
 // Calls `get` for `url` and its redirects, at most ten times.

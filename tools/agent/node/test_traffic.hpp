@@ -1,4 +1,4 @@
-// What the options for tests make an agent do.
+// The traffic and the refusals that the agent's options for testing turn on.
 #pragma once
 
 #include <stop_token>
@@ -19,7 +19,7 @@ void send_messages(const std::stop_token& stop, Memberlist list, Duration every,
 void send_on_topic(const std::stop_token& stop, Memberlist list, Duration every);
 
 // Refuses nodes that join us, nodes that we join, and members that gossip announces. Without the
-// last, a refused node would become a member through gossip. Go: a MergeDelegate and an
+// last check, a refused node would become a member through gossip. Go: a MergeDelegate and an
 // AliveDelegate that return an error.
 class RefuseAll final : public AdmissionPolicy {
 public:

@@ -15,13 +15,14 @@ namespace memberlist::agent {
 
 class UnsavedKeys {
 public:
-    // `option` has supplied the `configured` keys.
+    // `configured` are the keys that the agent started with. `option` names their source, for the
+    // warning.
     UnsavedKeys(const std::vector<Bytes>& configured, std::string option, Logger log);
 
     Result<void> operator()(const std::vector<Bytes>& keys);
 
 private:
-    // Hashes, so that no copy of a key outlives its removal.
+    // These sets hold hashes of the keys, so that no copy of a key outlives its removal.
     std::set<std::size_t> configured_;
     std::set<std::size_t> last_;
     std::string option_;

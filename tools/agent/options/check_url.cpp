@@ -14,7 +14,8 @@ namespace {
 
 bool is_url_letter(char c) { return c > ' ' && c < 0x7f; }
 
-// Servers write blanks and UTF-8 into a Location, and Consul's checks follow it.
+// Percent-encodes spaces and non-ASCII bytes. Some servers put them into the header Location, and
+// Consul's checks follow such redirects.
 std::string escaped(std::string_view location) {
     std::string text;
     for (const char c : location) {

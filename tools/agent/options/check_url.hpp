@@ -18,11 +18,11 @@ struct CheckUrl {
     std::string path;   ///< Begins with "/".
     std::string query;  ///< Begins with "?", or is empty.
 
-    // Error: `invalid_argument`. It does not repeat the text, which may contain a password.
+    // Error: `invalid_argument`. Its message does not quote `text`, which may contain a password.
     static Result<CheckUrl> parse(std::string_view text);
     // Returns where the header Location leads from here (RFC 3986, 5.2). Errors: as for parse().
     Result<CheckUrl> follow(const std::string& header) const;
-    // For logs and the catalog, because a query may contain a secret.
+    // Returns the URL without its query, which may contain a secret, for logs and Consul's catalog.
     std::string without_query() const;
 };
 

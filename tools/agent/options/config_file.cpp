@@ -25,7 +25,8 @@ std::string with_dashes(std::string name) {
     return name;
 }
 
-// toml++ quotes what it saw: a character or a keyword, a whole number, or a key that is repeated.
+// Replaces quoted text in an error of toml++ with "...", because it may be a secret. Short quotes,
+// such as a character or a keyword, stay, and so does the name of a repeated key.
 std::string without_values(std::string_view description) {
     constexpr std::size_t shown_max = 6;
     const std::size_t open = description.find('\'');
@@ -47,7 +48,8 @@ bool has_bare_value(std::string_view text, std::size_t line) {
     return !value.empty() && value != "true" && value != "false" && !tools::parse_number<std::int64_t>(value);
 }
 
-// toml++ makes a table of each part of a dotted key, and would run out of stack.
+// Refuses a key with very many dots. toml++ nests a table for each part of a dotted key, and would
+// run out of stack.
 void check_nesting(std::string_view text) {
     constexpr std::size_t dots_max = 1'000;
     std::size_t dots = 0;
@@ -136,7 +138,7 @@ ConfigEntries toml_entries(const OptionTable& table, const std::string& text, co
 
 }  // namespace
 
-// CLI11's own reader cuts a text at a '#' and does not know escapes.
+// Uses toml++, because CLI11's own reader cuts a string at a '#' and does not understand escapes.
 Result<ConfigEntries> read_toml(const OptionTable& table, const std::string& text, const std::string& path) {
     try {
         return toml_entries(table, text, path);

@@ -12,13 +12,14 @@ namespace memberlist::agent {
 
 class OptionTable;
 
-// An error names the line. Error: `invalid_argument`.
+// Parses a TOML configuration file. Error: `invalid_argument`, whose message names the line.
 Result<ConfigEntries> read_toml(const OptionTable& table, const std::string& text, const std::string& path);
 
-// "'node_name' in /etc/serf/serf.json"
+// Describes a key for an error message, such as "'node_name' in /etc/serf/serf.json".
 std::string key_in_file(std::string_view key, const std::string& path);
 
-// Errors repeat only such words from a file. Others may be secrets, or endless.
+// Whether `word` looks like the name of an option. Error messages quote only such words from a
+// file, because other text may be secret or very long.
 bool is_like_a_name(std::string_view word);
 
 }  // namespace memberlist::agent

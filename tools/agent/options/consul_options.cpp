@@ -16,7 +16,8 @@ namespace {
 
 using Field = std::string serf::ConsulClient::*;
 
-// Checks a single field, so that the error can name its option.
+// Validates `text` as one field of a ConsulClient, with valid dummies in the others, so that an
+// error can be attributed to the right option.
 template <Field field>
 Result<std::string> parse_field(const std::string& text) {
     serf::ConsulClient client{.node_id = "00000000-0000-0000-0000-000000000000", .build = "1.0.0"};
@@ -24,11 +25,12 @@ Result<std::string> parse_field(const std::string& text) {
     const auto config = serf::consul_config(client);
     if (config) return text;
     const std::string& detail = config.error().detail;
-    return Error{Errc::invalid_argument, detail.substr(detail.find(' ') + 1)};  // without the field
+    // Drop the message's first word, which is the name of the field.
+    return Error{Errc::invalid_argument, detail.substr(detail.find(' ') + 1)};
 }
 constexpr auto parse_uuid = parse_field<&serf::ConsulClient::node_id>;
 
-// A random one, of version 4.
+// Returns a random UUID of version 4.
 std::string new_uuid() {
     constexpr std::string_view pattern = "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx";
     constexpr std::string_view digits = "0123456789abcdef";
@@ -38,7 +40,8 @@ std::string new_uuid() {
     return uuid;
 }
 
-// The error does not repeat the line: the file may be another one, with a secret.
+// Reads a UUID from a file. The error does not quote the content, because the user may have named
+// the wrong file, which could hold a secret.
 Result<std::string> read_uuid(const std::string& path) {
     auto text = read_text_file(path);
     if (!text) return text;
@@ -51,7 +54,7 @@ Result<std::string> read_uuid(const std::string& path) {
 }
 
 Result<void> use_node_id_file(Options& to, const std::string& path) {
-    std::error_code error;  // reading says what is wrong
+    std::error_code error;  // If exists() fails, read_uuid() reports the problem.
     const bool is_new = !std::filesystem::exists(path, error) && !error;
     const auto uuid = is_new ? Result<std::string>(new_uuid()) : read_uuid(path);
     if (!uuid) return uuid.error();
@@ -107,13 +110,14 @@ Result<void> use_pruning(Options& to, const std::string&) {
 
 // A value written as [NAME:]VALUE.
 struct ServiceValue {
-    std::string name;  // empty: it is for all services
+    std::string name;  // The service's name; empty if the value applies to all services.
     std::string value;
 
     bool is_for(const serf::ConsulService& service) const { return name.empty() || name == service.name; }
 };
 
-// Values may have colons, too, so only the name of a service counts as NAME.
+// Splits "[NAME:]VALUE". A value may contain colons, too, so a prefix counts as NAME only if a
+// service has that name.
 ServiceValue split_service_value(const std::vector<serf::ConsulService>& services, const std::string& text) {
     for (const serf::ConsulService& service : services) {
         if (text.starts_with(service.name + ':')) return {service.name, text.substr(service.name.size() + 1)};
@@ -130,7 +134,8 @@ void for_services(std::vector<serf::ConsulService>& services, const std::string&
     }
 }
 
-// A service has only one address and one pair of weights. Its own replace those for all.
+// A service has only one address and one pair of weights. Values given for all services are applied
+// first, so that a value for one service replaces them.
 Result<void> set_addresses_and_weights(ConsulOptions& options) {
     const auto is_for_all = [&](const std::string& text) {
         return split_service_value(options.services, text).name.empty();
@@ -153,7 +158,7 @@ Result<void> set_addresses_and_weights(ConsulOptions& options) {
 }
 
 Result<void> add_service_check(ConsulOptions& options, const std::string& text) {
-    // A service may be called "http".
+    // Try the whole text as a URL first, because "http:" could also be the name of a service.
     const ServiceValue given =
         CheckUrl::parse(text) ? ServiceValue{"", text} : split_service_value(options.services, text);
     const auto url = CheckUrl::parse(given.value);
@@ -271,7 +276,8 @@ Result<void> apply_consul(Options& options) {
     if (!options.is_given("reconnect_timeout")) options.serf.reconnect_timeout = preset->reconnect_timeout;
     if (!options.is_given("serf-protocol")) options.serf.protocol = preset->protocol;
     for (const auto& [name, value] : preset->tags) {
-        // --tags-file holds all tags that we had.
+        // With --tags-file, Consul's tags may be present already: the file holds all tags from
+        // before the restart.
         if (options.serf.tags_file.empty() && options.serf.tags.contains(name))
             return refused("sets the tag '" + name + "' itself; leave it out");
         options.serf.tags.insert_or_assign(name, value);
@@ -306,7 +312,7 @@ Result<void> check_consul_tags(const serf::Tags& before, const serf::Tags& after
         if (now == after.end() || (was != before.end() && was->second != now->second))
             return cannot_change(name);
     }
-    // These are optional, but decide which members accept us.
+    // These tags are optional, but they decide which members accept this node.
     for (const char* const name : {"ap", "fips"}) {
         if (before.contains(name) != after.contains(name) ||
             (before.contains(name) && before.at(name) != after.at(name)))

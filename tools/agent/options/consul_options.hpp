@@ -16,20 +16,23 @@ struct Options;
 
 struct ServiceCheck {
     std::size_t service = 0;           ///< An index into ConsulOptions::services.
-    std::optional<CheckUrl> url = {};  ///< Absent: a TCP check.
+    std::optional<CheckUrl> url = {};  ///< The URL of an HTTP check; absent for a TCP check.
 };
 
 struct ConsulOptions {
     bool is_on = false;
     serf::ConsulClient client;
-    std::string new_id_file;  ///< Where save_node_id() writes the new id; empty: it is not new.
+    /// The file in which save_node_id() stores a newly generated node id; empty if the id is not
+    /// new.
+    std::string new_id_file;
     std::vector<serf::ConsulService> services;
-    /// As given; apply_consul() adds them to `services`.
+    /// The values of --service-tag. apply_consul() copies this and the next three lists into
+    /// `services`.
     std::vector<std::string> service_tags;
-    std::vector<std::string> service_meta;       ///< Likewise.
-    std::vector<std::string> service_addresses;  ///< Likewise.
-    std::vector<std::string> service_weights;    ///< Likewise.
-    /// As given; apply_consul() makes `checks` of them.
+    std::vector<std::string> service_meta;       ///< The values of --service-meta.
+    std::vector<std::string> service_addresses;  ///< The values of --service-address.
+    std::vector<std::string> service_weights;    ///< The values of --service-weights.
+    /// The values of --service-check, from which apply_consul() builds `checks`.
     std::vector<std::string> service_checks;
     std::vector<ServiceCheck> checks;
     Duration check_interval = std::chrono::seconds(2);
@@ -49,13 +52,13 @@ Result<void> save_node_id(const ConsulOptions& consul);
 // The default port for gossip: 7946, or Consul's LAN port, 8301.
 std::uint16_t gossip_port(bool is_in_consul);
 
-// Whether the address has Consul's WAN port. Only servers use it, to reach other datacenters.
+// Whether the address has Consul's WAN port, which only servers use, to reach other datacenters.
 // wan_port_refused() returns the error for such an address.
 bool is_consul_wan_address(std::string_view address);
 Error wan_port_refused(const std::string& what);
 
-// A client cannot reach the WAN pool or other datacenters. So a rotation of keys is refused, and a
-// single change gets a warning.
+// Returns the error for `keys rotate` with --consul. A Consul client cannot reach the WAN pool or
+// other datacenters, so a rotation is refused, and a single change of keys gets the warning below.
 Error key_rotation_refused();
 inline constexpr const char* one_pool_warning =
     "with --consul, a change of keys reaches only this datacenter's LAN pool, which can lock out new "

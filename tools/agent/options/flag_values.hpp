@@ -1,5 +1,5 @@
-// Parsers for the values of the command line flags. Every error says what is allowed. None repeats
-// a key. Names such as those of levels may be in any case.
+// Parsers for the values of the command line flags. Every error says what is allowed. No error
+// quotes an encryption key. Keywords, such as the names of log levels, are case-insensitive.
 #pragma once
 
 #include <concepts>
@@ -23,10 +23,10 @@ struct BindAddress {
     std::uint16_t port = 0;
 };
 
-// "--probe-interval" for "probe_interval".
+// Returns the flag for a field's name: "--probe-interval" for "probe_interval".
 std::string flag_of(std::string_view field);
 
-// Values as the command line has them.
+// These overloads format a value as it is written on the command line.
 std::string flag_text(Duration time);
 std::string flag_text(CompressionMethod method);
 std::string flag_text(LogLevel level);
@@ -43,16 +43,17 @@ Error must_be(std::string_view allowed, std::string_view text);
 
 Result<std::uint64_t> parse_number_in(SettingRange range, const std::string& text);
 Result<std::string> parse_name(const std::string& text);
-// Whether the text is meant for host_address(). In an option, ":PORT" may follow the rule.
+// Whether the text is a rule for host_address(), such as "interface:eth0", instead of an address.
+// In an option, ":PORT" may follow the rule.
 bool is_address_rule(std::string_view text);
 Result<BindAddress> parse_bind_address(const std::string& text,
                                        std::uint16_t default_port = Config().bind_port);
-// Accepts "HOST:PORT", "HOST" and the rules of host_address(). Without a port, it is 0, which
-// stands for the bound one.
+// Accepts "HOST:PORT", "HOST" and the rules of host_address(). If the text has no port, the result
+// has port 0, which stands for the bound port.
 Result<SocketAddress> parse_advertised_address(const std::string& text);
 // Accepts "HOST:PORT" and "NAME/HOST:PORT". A host name is resolved at each join attempt.
 Result<std::string> parse_seed(const std::string& text, std::uint16_t default_port = Config().bind_port);
-// The same for several, with commas between them; see tools::split_seeds().
+// Like parse_seed(), for a comma-separated list of seeds; see tools::split_seeds().
 Result<std::vector<std::string>> parse_seeds(const std::string& text,
                                              std::uint16_t default_port = Config().bind_port,
                                              bool requires_names = false);

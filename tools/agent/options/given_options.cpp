@@ -10,7 +10,8 @@ void GivenOptions::replace(ConfigEntry entry) {
 }
 
 void GivenOptions::append(const ConfigEntry& entry) {
-    constexpr std::size_t origin_bytes_max = 300;  // a folder may have a thousand files
+    // Limits the joined list of origins, because a folder may have a thousand files.
+    constexpr std::size_t origin_bytes_max = 300;
     ConfigEntry* const sum = find(entry.option);
     if (sum == nullptr) return replace(entry);
     sum->values.insert(sum->values.end(), entry.values.begin(), entry.values.end());

@@ -1,5 +1,5 @@
-// The options as the user gave them: texts that know where they came from, whether that was the
-// command line, a file or a variable.
+// The options as the user gave them: unparsed texts, each with its origin, which is the command
+// line, a file or an environment variable.
 #pragma once
 
 #include <map>
@@ -10,11 +10,14 @@ namespace memberlist::agent {
 
 // What one flag, one key of a file or one variable sets.
 struct ConfigEntry {
-    std::string option;               ///< "--name". Of several names, the first.
-    std::vector<std::string> values;  ///< As on the command line; at least one. A switch has
-                                      ///< "true" or "false".
-    std::string origin;               ///< For messages: the flag as it was typed, or key_in_file().
-    bool comes_last = false;          ///< After the values that all files have for this option.
+    /// The option, as "--name". If it has several names, this is the first.
+    std::string option;
+    /// The values as they would be typed on the command line; at least one. A switch has "true" or
+    /// "false".
+    std::vector<std::string> values;
+    std::string origin;  ///< For messages: the flag as it was typed, or key_in_file().
+    /// Whether to apply this entry after the other entries of all files.
+    bool comes_last = false;
 };
 using ConfigEntries = std::vector<ConfigEntry>;
 
@@ -22,7 +25,7 @@ using ConfigEntries = std::vector<ConfigEntry>;
 class GivenOptions {
 public:
     void replace(ConfigEntry entry);
-    // Keeps the values that the option has already.
+    // Adds the entry's values to those that the option already has.
     void append(const ConfigEntry& entry);
 
     // Null if the option is not given.
@@ -41,17 +44,22 @@ private:
 struct ConfigSources {
     struct Path {
         std::string text;
-        bool is_serfs = false;  ///< A JSON file or a folder of them, whatever it looks like.
+        /// Whether the path is read as Serf's JSON, one file or a folder, regardless of its name or
+        /// content.
+        bool is_serfs = false;
     };
     std::vector<Path> paths;
     bool has_serf_defaults = false;
-    ConfigEntries typed;                         ///< Only the options that SIGHUP reloads.
-    std::map<std::string, std::string> origins;  ///< By option.
-    std::vector<std::string> warnings;           ///< About settings that are ignored.
+    /// The entries from the command line, but only for options that SIGHUP reloads.
+    ConfigEntries typed;
+    /// Maps each given option to its ConfigEntry::origin.
+    std::map<std::string, std::string> origins;
+    std::vector<std::string> warnings;  ///< Warnings about settings that are ignored.
 
     // How a message names the option: "--bind", or "'bind' in agent.toml".
     std::string origin_of(const std::string& option) const;
-    // The same with a value: "--bind 10.0.0.1", or "'bind' in agent.toml: 10.0.0.1".
+    // Names the option together with a value: "--bind 10.0.0.1", or "'bind' in agent.toml:
+    // 10.0.0.1".
     std::string origin_of(const std::string& option, const std::string& value) const;
 };
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t token_bytes_min = 16;
 constexpr std::size_t token_bytes_max = 1024;
-constexpr std::size_t host_bytes_max = 253;  // of a name in DNS
+constexpr std::size_t host_bytes_max = 253;  // The longest name that DNS allows.
 
 Result<std::string> parse_http_address(const std::string& text) {
     const auto parts = HostPort::parse(text);
@@ -35,7 +35,7 @@ Result<std::string> parse_host_name(const std::string& text) {
 
 }  // namespace
 
-// The characters are those of a Bearer token (RFC 6750).
+// Allows only the characters that RFC 6750 allows in a bearer token.
 Result<std::string> read_http_token(const std::string& path) {
     auto text = read_text_file(path);
     if (!text) return text;

@@ -9,16 +9,21 @@
 namespace memberlist::agent {
 
 struct HttpOptions {
-    std::string address = {};             ///< HOST:PORT to listen on; empty: none.
-    std::vector<std::string> hosts = {};  ///< Its names, besides localhost and addresses.
-    std::string token = {};               ///< Required for commands; empty: none.
-    std::string token_file = {};          ///< Where the token comes from.
-    int clients_max = 128;                ///< How many are served at a time.
-    std::string metrics_prefix = {};      ///< Of every metric, also on the control socket.
+    /// The HOST:PORT to listen on; empty if there is no HTTP server.
+    std::string address = {};
+    /// The host names under which the HTTP server may be reached, besides localhost and IP
+    /// addresses.
+    std::vector<std::string> hosts = {};
+    /// The bearer token that commands require; empty if none is configured.
+    std::string token = {};
+    std::string token_file = {};  ///< The file from which `token` was read.
+    int clients_max = 128;        ///< How many clients are served at a time.
+    /// Put before the name of every metric, also on the control socket.
+    std::string metrics_prefix = {};
 };
 
-// Reads the token from a file, without the white space at its end. Error: `invalid_argument`; does
-// not repeat the token.
+// Reads the token from a file, without the white space at its end. Error: `invalid_argument`, whose
+// message does not quote the token.
 Result<std::string> read_http_token(const std::string& path);
 
 }  // namespace memberlist::agent

@@ -11,8 +11,8 @@ namespace memberlist::agent {
 
 namespace {
 
-// An empty key usually comes from a secret that is missing. It does no harm if another source has
-// supplied the key. `origin` should have set `option`.
+// Warns that `origin` gives an empty key for `option`, which usually means that a secret is
+// missing. There is no warning if another source has supplied the key.
 void note_empty_key(std::string_view option, const std::string& origin, Options& options) {
     if (option == "--rpc-auth") {
         if (!options.serf.rpc.empty() && options.serf.rpc_key.empty())
@@ -27,11 +27,13 @@ bool is_set_but_empty(const std::string& variable) {
     return value != nullptr && trimmed(value).empty();
 }
 
-// A pipe is left alone, because it gives its content only once.
+// Whether the environment variable names a regular file without content. A pipe is not read,
+// because it gives its content only once.
 bool names_empty_file(const char* variable) {
     const char* const value = std::getenv(variable);
     const std::string path(trimmed(value == nullptr ? "" : value));
-    std::error_code error;  // the registration says what is wrong
+    // Ignored here; the registration with Consul reports an unreadable file.
+    std::error_code error;
     if (!std::filesystem::is_regular_file(path, error)) return false;
     auto text = read_text_file(path);
     if (text) blank_comments(*text);
@@ -52,7 +54,8 @@ void note_empty_variables(Options& options) {
     }
 }
 
-// Only an agent that depends on mDNS to find its cluster cannot do its job.
+// Warns about a setting of Serf that has no effect here. It is an error only if mDNS (`discover`)
+// is the agent's only way to find its cluster.
 Result<void> note_unsupported(const ConfigEntry& entry, Options& options) {
     const std::string& name = entry.values.front();
     for (const SerfSetting& setting : serf_settings()) {

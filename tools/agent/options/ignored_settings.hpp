@@ -1,12 +1,13 @@
-// Warnings about what the user has set to no effect.
+// Warnings about settings that the user has given, but that have no effect.
 #pragma once
 
 #include "agent/options/options.hpp"
 
 namespace memberlist::agent {
 
-// Adds the warnings to `options`, which are complete otherwise. `unsupported` are the
-// entries of `unsupported_option`. Error: `invalid_argument` if the agent cannot do without one.
+// Adds the warnings to `options`, which must be complete otherwise. `unsupported` are the entries
+// of `unsupported_option`. Error: `invalid_argument`, if the agent cannot work without an
+// unsupported setting.
 Result<void> note_ignored_settings(const ConfigEntries& unsupported, Options& options);
 
 }  // namespace memberlist::agent

@@ -15,7 +15,7 @@ Result<serf::Tags> read_tags_file(const std::string& path) {
     if (!text) return text.error();
     const auto object = parse_json_text(*text);
     if (!object) return object.error();
-    // Go reads `null` as no tags, or as an empty value.
+    // Accept `null` as Go does: it means no tags as the whole file, and an empty string as a value.
     if (!object->is_object() && !object->is_null())
         return Error{Errc::invalid_argument, "must contain a JSON object"};
     serf::Tags tags;
@@ -32,7 +32,7 @@ Result<serf::Tags> read_tags_file(const std::string& path) {
 Result<void> write_tags_file(const std::string& path, const serf::Tags& tags) {
     nlohmann::json object = nlohmann::json::object();
     for (const auto& [name, value] : tags) object[name] = value;
-    // As Go writes it: two spaces, and no line break at the end.
+    // Use Go's format: an indent of two spaces, and no line break at the end.
     return write_back(path, object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 

@@ -1,4 +1,5 @@
-// Files that Serf's agents share: the keyring, a list of keys in base64, and the tags, an object.
+// The JSON files that we share with Serf's agents: the keyring file, a list of keys in base64, and
+// the tags file, an object.
 #pragma once
 
 #include <string>
@@ -13,7 +14,7 @@ namespace memberlist::agent {
 
 using tools::read_keyring_file;
 
-// No file, or `null`: no tags. Errors: `invalid_argument`.
+// Returns no tags if the file is missing or contains `null`. Error: `invalid_argument`.
 Result<serf::Tags> read_tags_file(const std::string& path);
 Result<void> write_tags_file(const std::string& path, const serf::Tags& tags);
 

@@ -12,7 +12,7 @@ namespace memberlist::agent {
 
 using Keys = Wiped<std::vector<Bytes>>;
 
-// See tools::read_key_lines().
+// Reads one key per line; see tools::read_key_lines().
 Result<Keys> read_keys_file(const std::string& path);
 
 // Makes `ring` hold exactly the keys of the file: adds new keys, makes the first key primary and

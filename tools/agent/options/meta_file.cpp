@@ -8,7 +8,8 @@ namespace memberlist::agent {
 
 namespace {
 
-// Metadata has no syntax, so these may be meant.
+// Warns about surrounding white space and lines that look like comments. They are kept, because
+// metadata has no syntax, so the user may intend them.
 void warn_about_extras(const std::string& path, std::string_view meta) {
     const auto warn = [&](std::size_t at, const std::string& what) {
         complain("--meta-file " + path + ": the " + what + " in " + line_at(meta, at) +

@@ -9,11 +9,13 @@
 namespace memberlist::agent {
 
 // Returns at most 512 bytes: binary data as it is, or text as decode_text() makes it, without its
-// final line break. Warns about blanks and comments, which are part of the metadata.
+// final line break. Warns about surrounding white space and comments, because they become part of
+// the metadata.
 Result<std::string> read_meta_file(const std::string& path, Pipes pipes = Pipes::read);
 
-// Refuses metadata that does not fit into the gossip packets of a node with this configuration. The
-// node would cut what a delegate supplies. Error: `invalid_argument`.
+// Refuses metadata that does not fit into the gossip packets of a node with this configuration.
+// Without this check, the node would truncate the metadata that the agent's delegate supplies.
+// Error: `invalid_argument`.
 Result<void> check_meta(Config config, std::string_view meta);
 
 }  // namespace memberlist::agent

@@ -7,7 +7,7 @@
 
 namespace memberlist::agent {
 
-// Go: go-metrics, prometheus.go flattenKey.
+// Replaces "." and "-" with "_", as go-metrics does (prometheus.go flattenKey).
 Result<std::string> parse_metrics_prefix(const std::string& text) {
     if (text.empty()) return text;
     std::string prefix = text;
@@ -22,7 +22,8 @@ Result<std::string> parse_metrics_prefix(const std::string& text) {
 }
 
 std::string with_metrics_prefix(std::string_view text, std::string_view prefix) {
-    constexpr std::size_t keyword_bytes = std::string_view("# HELP ").size();  // or "# TYPE "
+    // "# TYPE " has the same length.
+    constexpr std::size_t keyword_bytes = std::string_view("# HELP ").size();
     std::string result;
     while (!text.empty()) {
         const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);

@@ -100,7 +100,8 @@ OptionRows node_options() {
          "It implies --has-own-key true, --doubt-early-verdicts true, --dead-node-reclaim-time 1s and "
          "--incarnation clock. Never use it in another program's cluster", {.excludes = {"--consul"}}},
 
-        // Serf uses the metadata, and repeats its messages itself.
+        // The next three options exclude --serf, because Serf uses the metadata for its tags, and
+        // relays its messages itself.
         {"Messages", "--meta,--metadata", takes("TEXT", parse_meta, &Options::meta),
          "Metadata of this node, at most 512 bytes", {.is_common = true, .excludes = {"--serf"}}},
         {"Messages", "--meta-file", takes_file(read_meta, &Options::meta, &Options::meta_file),

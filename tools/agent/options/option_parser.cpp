@@ -23,8 +23,8 @@ std::string description_of(const OptionRow& row) {
     return row.value.usual.empty() ? text : text + ". Default: " + row.value.usual;
 }
 
-// CLI11 takes an option in the place of a value for that value, and would then complain about the
-// words after it.
+// Refuses a value that is itself an option, as in "--name --bind X". CLI11 would accept "--bind" as
+// the value, and then complain about the words after it.
 void refuse_option_as_value(const CLI::App& app, const std::string& name, const std::string& value) {
     const std::string option = value.substr(0, value.find('='));
     if (option.starts_with("--") && app.get_option_no_throw(option) != nullptr)
@@ -44,7 +44,8 @@ void add_row(CLI::App& app, const OptionRow& row) {
     option->description(description_of(row))->group(row.rules.is_common ? common_group : row.group);
 }
 
-// CLI11 does not remember which of an option's names was typed.
+// Returns the name of the option that the user has typed. CLI11 does not remember which of an
+// option's names that was.
 std::string as_typed(const OptionRow& row, std::span<const char* const> arguments) {
     for (const std::string& name : row.all_names()) {
         const auto is_it = [&](std::string_view word) { return word.substr(0, word.find('=')) == name; };
@@ -53,7 +54,8 @@ std::string as_typed(const OptionRow& row, std::span<const char* const> argument
     return row.name();
 }
 
-// One entry for each value, in the order of the command line. Of a switch, the last use counts.
+// Returns one entry for each value, in the order of the command line. If a switch is repeated, its
+// last use counts.
 ConfigEntries typed_options(const CLI::App& app, const OptionTable& table,
                             std::span<const char* const> arguments) {
     ConfigEntries typed;

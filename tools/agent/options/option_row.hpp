@@ -1,5 +1,5 @@
 // OptionRow: one option of memberlist-agent, with its names, its value and its help. The plain
-// fields of the library's configurations need none: their options are made from the rows in
+// fields of the library's configurations need no OptionRow: their options are made from the rows in
 // api/settings.hpp and serf/settings.hpp.
 #pragma once
 
@@ -14,26 +14,34 @@
 namespace memberlist::agent {
 
 struct OptionValue {
-    std::string name;  ///< Such as "FILE". Empty: the option is a switch, and `read` gets "true".
+    /// The value's placeholder in the help, such as "FILE". If it is empty, the option is a switch,
+    /// and `read` gets "true".
+    std::string name;
     std::function<Result<void>(Options& to, const std::string& text)> read;
     std::string usual = {};  ///< The default, for the help.
-    std::string range = {};  ///< For the help.
+    std::string range = {};  ///< The allowed range, for the help.
     bool is_list = false;    ///< The option may be repeated.
 };
 
-// For `needs` and `excludes`, --consul counts as --serf.
+// How an option relates to others, and where it may be set. For `needs` and `excludes`, --consul
+// counts as --serf.
 struct OptionRules {
-    bool is_common = false;  ///< A new user needs it. Keep its first sentence to 60 characters.
+    /// Whether new users need the option, so that --help shows it. Keep the first sentence of its
+    /// help to 60 characters.
+    bool is_common = false;
     std::string needs = {};
     std::vector<std::string> excludes = {};
-    std::string field = {};  ///< The field that it sets, if that is not its last name.
+    /// The configuration field that the option sets, if that differs from the option's last name.
+    std::string field = {};
     std::string environment_variable = {};
-    bool is_only_typed = false;  ///< No file may set it.
+    /// Whether the option is allowed only on the command line, and not in a file.
+    bool is_only_typed = false;
 };
 
 struct OptionRow {
     std::string group;
-    std::string names;  ///< "--join,--seeds". Messages use the first.
+    /// All names, separated by commas, such as "--join,--seeds". Messages use the first.
+    std::string names;
     OptionValue value;
     std::string help;  ///< docs/configuration.md shows the first sentence.
     OptionRules rules = {};
@@ -70,7 +78,8 @@ Owner& part_of(Options& options) {
                                      options.route_options.tls, options.table_limits));
 }
 
-// `parse` turns the text into a Result, and `store(options, value)` keeps it.
+// Defines an option's value: `parse` turns the text into a Result, and `store(options, value)`
+// keeps the parsed value.
 template <class Parse, class Store>
 OptionValue takes(const char* name, Parse parse, Store store) {
     return {name, [parse, store](Options& to, const std::string& text) -> Result<void> {
@@ -81,7 +90,7 @@ OptionValue takes(const char* name, Parse parse, Store store) {
             }};
 }
 
-// The same for a value that goes into a field. The help shows the field's default.
+// Like the overload above, but stores the value in `field`. The help shows the field's default.
 template <class Parse, class Field, class Owner>
 OptionValue takes(const char* name, Parse parse, Field Owner::*field) {
     OptionValue value = takes(
@@ -98,7 +107,8 @@ OptionValue takes_each(const char* name, Parse parse, Store store) {
     return {.name = name, .read = takes(name, parse, store).read, .is_list = true};
 }
 
-// Reads the file while parsing, so that an unusable file counts as bad input. Keeps its path, too.
+// Defines an option that names a file. Reads the file while parsing, so that an unusable file
+// counts as bad input. Stores the content in `field`, and the file's path in `path`.
 template <class Read, class Field, class Owner>
 OptionValue takes_file(Read read, Field field, std::string Owner::*path) {
     return {"FILE", [path, take = takes("FILE", read, field).read](Options& to, const std::string& text) {
@@ -107,7 +117,8 @@ OptionValue takes_file(Read read, Field field, std::string Owner::*path) {
             }};
 }
 
-// A number in `range`, for a field that can hold all of them.
+// Defines an option that takes a number in `range`. The field's type must be able to hold every
+// number of the range.
 template <class Field, class Owner>
 OptionValue takes_number(Field Owner::*field, SettingRange range) {
     const auto parse = [range](const std::string& text) -> Result<Field> {

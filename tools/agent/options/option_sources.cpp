@@ -21,7 +21,8 @@ namespace {
 
 // --- reading files -------------------------------------------------------------------------------
 
-// TOML never begins like JSON or its comments. A file with Serf's extension may still hold TOML.
+// Whether a configuration file is Serf's JSON instead of TOML. TOML never begins with "{" or "/",
+// as JSON and its comments do. A file named *.json may still hold TOML.
 bool is_serf_json(const std::string& path, std::string_view text) {
     std::string_view start = trimmed(text);
     if (start.starts_with('{') || start.starts_with('/')) return true;
@@ -41,7 +42,8 @@ std::string skipped_file_warning(const std::string& file) {
     return file + " is skipped: only the *.json files of a folder are read";
 }
 
-// Adds the other entries of a folder to `skipped`. Go: config.go ReadConfigPaths.
+// Returns the configuration files at `path`: the file itself, or a folder's *.json files, sorted.
+// Adds the folder's other entries to `skipped` (Go: config.go ReadConfigPaths).
 Result<std::vector<std::string>> files_at(const ConfigSources::Path& path, std::set<std::string>& skipped) {
     namespace fs = std::filesystem;
     constexpr std::size_t files_max = 1'024;
@@ -50,10 +52,12 @@ Result<std::vector<std::string>> files_at(const ConfigSources::Path& path, std::
     std::vector<std::string> files;
     for (fs::directory_iterator entry(path.text, error), end; !error && entry != end;
          entry.increment(error)) {
-        std::error_code unknown;  // reading says what is wrong
+        std::error_code unknown;  // Ignored here; reading the file later reports the problem.
         if (entry->path().string().ends_with(".json") && !entry->is_directory(unknown)) {
             files.push_back(entry->path().string());
-        } else if (!entry->path().filename().string().starts_with("..")) {  // Kubernetes adds those
+        } else if (!entry->path().filename().string().starts_with("..")) {
+            // Kubernetes adds entries that begin with ".." to mounted folders; they deserve no
+            // warning.
             skipped.insert(entry->path().string());
         }
         if (files.size() > files_max)
@@ -69,7 +73,8 @@ Result<ConfigEntries> read_config_file(const OptionTable& table, const std::stri
                                        Pipes pipes) {
     const auto text = read_text_file(file, pipes);
     if (!text) {
-        // The path of a file that does not exist may be a secret.
+        // Name the path only if the file exists. Otherwise, the text may be a secret that was
+        // passed by mistake.
         const std::string why = text.error().message();
         std::error_code ignored;
         const bool lacks_path = why.find(file) == why.npos && std::filesystem::exists(file, ignored);
@@ -85,7 +90,7 @@ Error config_file_refused(const std::string& file, bool is_serfs, bool is_in_con
     if (file.ends_with(".hcl") || (is_in_consul && !file.ends_with(".toml")))
         why += std::string(" (") + consul_files_advice + ")";
     if (!is_serfs) return {Errc::invalid_argument, "--config: " + why};
-    // The path of a missing file is not repeated, so the option has to be named.
+    // The message does not quote the path of a missing file, so name the option instead.
     return {Errc::invalid_argument,
             (why.find(file) == why.npos ? "--config-dir or --config-file: " : "") + why};
 }
@@ -149,7 +154,7 @@ void add_variables(const OptionTable& table, GivenOptions& given) {
     }
 }
 
-// What the command line says about the sources.
+// Extracts from the command line which configuration files to read, and what a reload must keep.
 ConfigSources sources_in(const ConfigEntries& typed) {
     ConfigSources sources;
     for (const ConfigEntry& entry : typed) {
@@ -167,7 +172,8 @@ ConfigEntries unsupported_in(const ConfigEntries& from_files, const ConfigEntrie
     ConfigEntries all;
     std::ranges::copy_if(from_files, std::back_inserter(all), is_unsupported);
     for (const ConfigEntry& entry : typed) {
-        // The user has typed the flag of Serf that is its value.
+        // The entry's value is the name of the Serf flag that the user has typed, so use it as the
+        // origin.
         if (is_unsupported(entry)) all.push_back({entry.option, entry.values, '-' + entry.values.front()});
     }
     return all;
@@ -182,7 +188,8 @@ Result<Options> read_options(const OptionTable& table, const ConfigEntries& type
     if (!from_files) return from_files.error();
     const bool runs_in_consul = sets(typed, "--consul") || sets(*from_files, "--consul");
     for (const std::string& file : skipped) {
-        // Without the key and the seeds in that file, the node would run alone and unencrypted.
+        // Refuse to skip Consul's HCL file: without its key and seeds, the node would run alone and
+        // unencrypted.
         if (runs_in_consul && file.ends_with(".hcl"))
             return Error{Errc::invalid_argument, file + ": " + consul_files_advice};
         sources.warnings.push_back(skipped_file_warning(file));
@@ -210,7 +217,8 @@ Result<Options> reread_config(const ConfigSources& sources) {
     for (const std::string& file : skipped) complain(skipped_file_warning(file));
     std::erase_if(*from_files, [](const ConfigEntry& entry) { return !is_reloaded(entry); });
     GivenOptions given = merged(*from_files, sources.typed, sources.has_serf_defaults);
-    given.replace({"--serf", {"true"}, "--serf"});  // which tags and handlers need
+    // --tag and --event-handler are refused without --serf.
+    given.replace({"--serf", {"true"}, "--serf"});
     return table.read(given, {});
 }
 

@@ -6,7 +6,8 @@
 
 namespace memberlist::agent {
 
-// `typed`: the command line, in its order. Error: `invalid_argument`.
+// Builds the Options from all sources. `typed` has the entries of the command line, in their order.
+// Error: `invalid_argument`.
 Result<Options> read_options(const OptionTable& table, const ConfigEntries& typed);
 
 // Reads the files again. Of the result, only the tags, the handlers and the log level are set.

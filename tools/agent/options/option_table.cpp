@@ -13,7 +13,7 @@ AddressRules address_rules_of(const GivenOptions& given) {
     AddressRules rules{.port = gossip_port(given.is_on("--consul")),
                        .requires_names = given.is_on("--require-node-names")};
     if (const ConfigEntry* const transport = given.find("--transport")) {
-        // An error is reported when its row is read.
+        // Ignore an invalid value here; read_row() reports it later.
         const auto framing = tools::parse_transport(transport->values.back());
         if (framing && *framing) rules.port = tools::default_port(*framing);
     }
@@ -78,7 +78,8 @@ Result<Options> OptionTable::read(const GivenOptions& given, ConfigSources sourc
     return options;
 }
 
-// A switch that is false counts as given here.
+// Checks `needs` and `excludes` of the given options. A switch that is set to false still counts as
+// given here.
 Result<void> OptionTable::check_rules(const GivenOptions& given, bool runs_serf) const {
     std::vector<std::pair<const OptionRow*, const ConfigEntry*>> used;
     for (const OptionRow& row : rows_) {

@@ -9,9 +9,9 @@ class OptionTable {
 public:
     OptionTable();
 
-    // In the order of the help.
+    // Returns all rows, in the order of the help.
     const OptionRows& rows() const { return rows_; }
-    // By any of its names, with the dashes. Null if there is no such option.
+    // Finds an option by any of its names, written with the dashes. Returns null if there is none.
     const OptionRow* find(const std::string& name) const;
 
     // Reads each value, checks what the options need and exclude, and fills in what follows from

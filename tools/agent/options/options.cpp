@@ -19,7 +19,8 @@ const std::string* nameless_seed(const Config& config) {
     return seed == config.seeds.end() ? nullptr : &*seed;
 }
 
-// Go: command.go setupAgent.
+// Applies --iface: binds to that interface's address unless --bind names one (Go: command.go
+// setupAgent).
 Result<void> bind_to_interface(Options& options) {
     if (!options.interface_name) return {};
     const auto ip = host_address("interface:" + *options.interface_name);

@@ -20,9 +20,9 @@ namespace memberlist::agent {
 // The group of the options that --help shows.
 inline constexpr const char* common_group = "Common options";
 
-// How --bind and --join are read. Other options decide that.
+// How the addresses in --bind and --join are read, which depends on other options.
 struct AddressRules {
-    std::uint16_t port = 0;  ///< Of an address that has none.
+    std::uint16_t port = 0;  ///< The default for an address without a port.
     bool requires_names = false;
 };
 
@@ -33,15 +33,18 @@ struct Options {
     std::string meta;
     OutputFormat event_format = OutputFormat::text;
     OutputFormat log_format = OutputFormat::text;
-    std::optional<std::string> control;  ///< Path of the control socket; empty: none; absent: the
-                                         ///< usual one.
+    /// The path of the control socket. An empty path disables the socket; nullopt selects the
+    /// default path.
+    std::optional<std::string> control;
     HttpOptions http;
     tools::RouteOptions route_options;
     transports::TransportLimits transport_limits;
-    tools::Route route;                               ///< With the files of `route_options` read.
+    /// The transport that `route_options` describe, with its TLS files loaded.
+    tools::Route route;
     std::size_t payload_bytes = payload_bytes_shown;  ///< Bytes of a payload that an event shows.
     bool shows_user_messages = true;
-    std::optional<bool> relays;  ///< Absent: only in an Alertmanager cluster.
+    /// The value of --relay. If absent, the agent relays only in an Alertmanager cluster.
+    std::optional<bool> relays;
     std::optional<Duration> send_every;
     std::optional<Duration> topics_every;
     std::string meta_file;     ///< Source of `meta`; empty: `meta` comes from the command line.
@@ -59,8 +62,9 @@ struct Options {
     TableLimits table_limits;
     SerfOptions serf;
     ConfigSources sources;
-    /// The options that were given, by the flag_of() of their field: "--metadata" leads to the
-    /// origin of "--meta", or to that of "--meta-file" with its path.
+    /// Maps the flag_of() of each field that the user has set to the origin of its value. For
+    /// example, "--metadata" maps to the origin of "--meta", or to that of "--meta-file" with its
+    /// path.
     std::map<std::string, std::string> given;
 
     bool is_given(std::string_view field) const { return given.contains(flag_of(field)); }

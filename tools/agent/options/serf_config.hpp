@@ -19,27 +19,33 @@ namespace memberlist::agent {
 struct SerfSetting {
     enum class Kind { text, number, duration, flag, list, tags, role, object };
 
-    std::string_view key;   ///< In JSON, in lower case. Empty: there is only the flag.
-    std::string_view flag;  ///< Without dashes. Empty: there is only the key.
+    std::string_view key;   ///< The JSON key, in lower case; empty if Serf has only a flag.
+    std::string_view flag;  ///< Serf's flag, without dashes; empty if Serf has only a JSON key.
     Kind kind;
-    std::string_view option;     ///< Ours. Empty: we have none.
-    std::string_view text = {};  ///< The option's value for a flag that is set, or else the advice.
+    std::string_view option;  ///< Our equivalent option; empty if we have none.
+    /// For a boolean setting, the value that our option gets if the setting is true. For a setting
+    /// that we lack, the advice for the user.
+    std::string_view text = {};
 
-    // Serf takes an empty text, zero and false for "not set", so they replace no earlier value.
+    // Whether `value` means "not set". Serf reads an empty text, zero and false that way, so they
+    // replace no earlier value.
     bool is_unset_by(std::string_view value) const;
 
-    // Whether it supplies a key. An empty value then leaves the gossip or the RPC unprotected.
+    // Whether the setting supplies a secret key. An empty value then leaves the gossip or the RPC
+    // unprotected.
     bool supplies_key() const;
 };
 
 std::span<const SerfSetting> serf_settings();
 
-// Stands for the settings that have no effect, and may deserve a warning: those that we do not
-// have, and empty ones that should supply a key. Its values are their JSON keys or flags.
+// A hidden option that collects the settings that have no effect, and may deserve a warning:
+// settings that we lack, and empty ones that should supply a key. Its values are their JSON keys or
+// flags.
 inline constexpr const char* unsupported_option = "--serf-unsupported";
 inline constexpr const char* serf_defaults_option = "--serf-defaults";
 
-// Translates one JSON file. No error repeats a secret. Error: `invalid_argument`.
+// Translates one of Serf's JSON files into our options. Error: `invalid_argument`, whose message
+// never quotes a secret.
 Result<ConfigEntries> read_serf_json(const std::string& text, const std::string& path);
 
 // Turns `agent` and Serf's flags into our options. `arguments` begin with the program's name. Our

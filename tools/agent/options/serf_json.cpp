@@ -22,7 +22,8 @@ using SettingValues = std::vector<std::string>;
 
 Error bad_json(std::string text) { return {Errc::invalid_argument, std::move(text)}; }
 
-// Serf's files have two levels. Each further one would cost the parser 64 times its size.
+// Refuses deeply nested JSON. Serf's files have only two levels, and each further level would cost
+// the parser 64 times its size in memory.
 Result<void> check_json_depth(std::string_view text) {
     constexpr int depth_max = 16;
     int depth = 0;
@@ -52,7 +53,8 @@ Result<SettingValues> tags_in(const nlohmann::json& object) {
     return tags;
 }
 
-// Checks the items now, because the lists of all files become one.
+// Reads a list of seeds or handlers. Validates the items now, while an error can still name this
+// file; later, the lists of all files are merged.
 Result<SettingValues> items_in(const SerfSetting& setting, const nlohmann::json& list) {
     const Error wrong = bad_json(R"(must be a list of strings, such as ["a", "b"])");
     if (!list.is_array()) return wrong;
@@ -109,8 +111,8 @@ Result<SettingValues> values_in(const SerfSetting& setting, const nlohmann::json
     return SettingValues{setting.kind == Kind::role ? "role=" + *text : *text};
 }
 
-// Go refuses it, too. It may be a misspelled `encrypt_key`.
-// Go has no upper bounds, so "87600h" is a common way to say "never".
+// Lowers a value that exceeds our upper bound to that bound, with a warning. Go has no upper
+// bounds, so "87600h" is a common way to say "never".
 void lower_to_our_bound(const SerfSetting& setting, const std::string& origin, std::string& value) {
     for (const Setting<serf::Config>& row : settings::of_serf) {
         if (setting.option != flag_of(row.flag.name.empty() ? row.name : row.flag.name)) continue;
@@ -124,6 +126,7 @@ void lower_to_our_bound(const SerfSetting& setting, const std::string& origin, s
     }
 }
 
+// An unknown key is an error, as in Go, because it may be a misspelled `encrypt_key`.
 Error unknown_serf_key(const std::string& key, const std::string& path) {
     if (!is_like_a_name(key)) return bad_json(path + ": one of the keys is not a setting of Serf");
     std::vector<std::string> keys;

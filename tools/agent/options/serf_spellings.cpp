@@ -32,27 +32,29 @@ const SerfSetting* serf_flag_named(std::string_view name) {
     return nullptr;
 }
 
-// An empty shell variable leaves a flag without its value. Go then takes the next flag for it,
-// which may be the key.
+// Whether `word` is a known flag, which must not be taken as another flag's value. An empty shell
+// variable can leave a flag without its value. Go then uses the next flag as the value, even if
+// that flag holds the encryption key.
 bool is_a_flag(const CLI::App& ours, const std::string& word) {
     if (!word.starts_with('-') || word.size() <= 2) return false;
     const std::string name = SpelledFlag(word).name;
     return serf_flag_named(name) != nullptr || ours.get_option_no_throw("--" + name) != nullptr;
 }
 
-// Go: strconv.ParseBool. Returns other text as it is.
+// Normalizes the spellings that Go's strconv.ParseBool accepts. Returns other text unchanged.
 std::string as_true_or_false(const std::string& text) {
     const std::string lower = tools::in_lower_case(text);
     if (lower == "1" || lower == "t" || lower == "true") return "true";
     return lower == "0" || lower == "f" || lower == "false" ? "false" : text;
 }
 
-// Collects our options for Serf's flags.
+// Collects the arguments, in our spelling, into which Serf's flags are translated.
 class TranslatedFlags {
 public:
     std::vector<std::string> arguments;
 
-    // An absent value is left for the parser to complain about.
+    // Translates one flag. If its value is missing, the option is passed on without one, so that
+    // the parser reports the error.
     void add(const SerfSetting& setting, const SpelledFlag& flag) {
         using Kind = SerfSetting::Kind;
         const std::optional<std::string>& given = flag.value;
@@ -64,15 +66,17 @@ public:
         if (setting.kind == Kind::role) {
             role_ = value;
         } else if (setting.kind == Kind::list || setting.kind == Kind::tags) {
-            // An empty path must not pass for a configuration without keys.
+            // Drop empty items, but keep an empty path of a configuration file or folder. Dropping
+            // that would silently start the agent as if its configuration were empty.
             if (!value.empty() || setting.key.empty()) arguments.push_back(option + '=' + value);
         } else if (setting.option.empty()) {
             if (!setting.is_unset_by(value)) arguments.push_back(option + '=' + std::string(setting.flag));
         } else if (flag.has_two_dashes && value.empty() && setting.supplies_key()) {
-            // Our own option refuses an empty value. As two words, no later flag replaces it.
+            // With two dashes, this is our own option, which refuses an empty value. Pass it as two
+            // words, so that a later use of the flag does not erase it.
             arguments.insert(arguments.end(), {option, value});
         } else {
-            // The last one counts.
+            // If a flag is repeated, only its last use counts.
             std::erase_if(arguments,
                           [&](const std::string& other) { return other.starts_with(option + '='); });
             if (value.empty() && setting.supplies_key())
@@ -83,7 +87,8 @@ public:
         }
     }
 
-    // The role replaces a tag of that name. `rest` stays as it is.
+    // Returns the translated arguments, followed by `rest` unchanged. -role comes after all tags,
+    // so that it replaces a tag named "role".
     std::vector<std::string> finish(std::span<const std::string> rest) && {
         if (!role_.empty()) arguments.push_back("--tag=role=" + role_);
         arguments.insert(arguments.end(), rest.begin(), rest.end());
@@ -111,13 +116,16 @@ std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
         const CLI::Option* const option = ours.get_option_no_throw("--" + flag.name);
         const SerfSetting* const setting = serf_flag_named(flag.name);
         const bool is_ours = flag.has_two_dashes && option != nullptr;
-        // Programs rely on --protocol being memberlist's.
+        // With two dashes, --protocol always means memberlist's protocol version, because programs
+        // rely on that.
         const bool is_serfs = setting != nullptr && (!is_ours || (is_agent && flag.name != "protocol"));
-        // Without `agent`, the value of one of our own options may look like a flag of Serf.
+        // Whether the next word can be this flag's value. A known flag cannot, except after one of
+        // our own options without the word `agent`, whose value may look like a flag of Serf.
         const bool has_next =
             !flag.value && next != arguments.end() && !((is_serfs || is_agent) && is_a_flag(ours, *next));
         if (is_serfs) {
-            // Our spelling of a switch may have its value in the next word.
+            // A boolean flag of Serf takes no next word, unless it is spelled as our option and
+            // that option has a value.
             if (has_next &&
                 (setting->kind != SerfSetting::Kind::flag || (is_ours && option->get_expected_min() > 0)))
                 flag.value = *next++;

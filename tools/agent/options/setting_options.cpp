@@ -58,7 +58,7 @@ OptionRow option_of(const Setting<Owner>& row, const std::string& flag) {
     return option;
 }
 
-// ", wan 5s", for each profile that has a default of its own.
+// Returns the defaults of the profiles that differ from lan, for the help, such as ", wan 5s".
 std::string other_defaults(const Setting<Config>& row) {
     std::string text;
     for (const char* const profile : {"wan", "local", "fast"}) {
@@ -127,7 +127,8 @@ OptionRows setting_options() {
         rows.push_back(option_of(row, flag_of("table-" + std::string(row.name))));
     for (const Setting<serf::Config>& row : settings::of_serf) {
         rows.push_back(option_of(row, flag_of(row.name)));
-        // The name --protocol is taken by memberlist's version.
+        // Serf's protocol version gets only its alternative name, because --protocol is
+        // memberlist's.
         if (row.name == "protocol") rows.back().names = flag_of(row.flag.name);
         rows.back().rules.needs = "--serf";
     }

@@ -1,4 +1,4 @@
-// The options that say where the others come from, and what Serf's configuration needs beside them.
+// The options that name configuration files, and the extra options that Serf's configuration needs.
 #include "agent/options/option_row.hpp"
 #include "agent/options/serf_config.hpp"
 
@@ -6,7 +6,7 @@ namespace memberlist::agent {
 
 namespace {
 
-// read_options() has used these values before any row is read.
+// Does nothing, because read_options() handles these options before the other rows are read.
 Result<void> used_earlier(Options& /*to*/, const std::string& /*text*/) { return {}; }
 
 Result<void> read_interface(Options& to, const std::string& name) {

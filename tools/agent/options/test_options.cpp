@@ -19,7 +19,7 @@ Result<std::string> parse_refusal(const std::string& text) {
 
 }  // namespace
 
-// Serf uses the user messages and the topics itself.
+// Some of these options exclude --serf, because Serf uses the user messages and the topics itself.
 OptionRows test_options() {
     // clang-format off
     return {

@@ -67,7 +67,7 @@ Result<void> complete_transport(Options& options) {
     if (!options.is_given("compression")) config.compression = preset.compression;
     if (!options.is_given("bind_host")) config.bind_port = preset.bind_port;
     if (!options.is_given("user-messages")) options.shows_user_messages = false;
-    // That is what the setting means in dskit's fork of memberlist.
+    // In dskit's fork of memberlist, skipping the inbound label check means accepting any label.
     config.accept_any_label |= *framing == transports::Framing::dskit && config.skip_inbound_label_check;
     options.relays = options.relays.value_or(true);
     config.decompressor = preset.decompressor;

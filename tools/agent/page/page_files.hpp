@@ -7,7 +7,7 @@
 namespace memberlist::agent {
 
 struct PageFile {
-    std::string_view path;     ///< As requested: "/" or "/style.css".
+    std::string_view path;     ///< The path in the URL, such as "/" or "/style.css".
     std::string_view type;     ///< For the header Content-Type.
     std::string_view content;  ///< UTF-8.
 };

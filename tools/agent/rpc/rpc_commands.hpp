@@ -12,15 +12,16 @@ namespace memberlist::agent {
 
 // The state that all clients' commands share.
 struct RpcAgent {
-    CommandContext node;         ///< With a Serf.
-    std::string auth_key;        ///< Empty: none.
-    std::function<void()> stop;  ///< Ends the agent, which has left.
+    CommandContext node;         ///< Its field `serf` is always set.
+    std::string auth_key;        ///< The key that clients must send; empty if none is required.
+    std::function<void()> stop;  ///< Stops the agent after it has left the cluster.
     rpc::AddressForm addresses = rpc::AddressForm::announced;
 };
 
-// Go's agents announce IPv4 addresses with 16 bytes if they choose them, as they do by default, and
-// some clients read no other length. Our nodes announce 4 bytes, so we convert all addresses in
-// that case. Go: net_transport.go FinalAdvertiseAddr.
+// Returns how the RPC encodes addresses. A Go agent that chooses its own address, as it does by
+// default, announces IPv4 with 16 bytes, and some clients read no other length. Our nodes announce
+// 4 bytes, so the RPC converts all addresses if this node has chosen its own. Go: net_transport.go
+// FinalAdvertiseAddr.
 rpc::AddressForm address_form_for(const Config& config);
 
 // Null if there is none of that name.

@@ -17,7 +17,7 @@ namespace memberlist::agent {
 
 namespace {
 
-// Time for a client to identify itself, so that idle connections do not take up all places.
+// Time for a client to identify itself, so that idle connections do not take up all client slots.
 constexpr std::chrono::seconds handshake_limit{5};
 // Time to send the last answers before the connection closes.
 constexpr std::chrono::seconds farewell_limit{2};
@@ -37,7 +37,8 @@ RpcConnection::~RpcConnection() {
         complain("a client of --rpc did not read " + std::to_string(dropped) + " records; they were dropped");
 }
 
-// A handler that takes `step` and advances, unless this object is gone.
+// Returns a completion handler that calls `step` and then advance(), unless this object has been
+// destroyed.
 template <class Step>
 auto RpcConnection::then(Step step) {
     return [step, weak = weak_from_this()](auto... results) {
@@ -48,13 +49,15 @@ auto RpcConnection::then(Step step) {
     };
 }
 
-// Any thread.
+// Makes the event loop call advance(). May be called from any thread.
 void RpcConnection::wake() noexcept {
     try {
         if (!is_woken_.exchange(true)) asio::post(io_, then([this] { is_woken_ = false; }));
     } catch (const std::bad_alloc&) {
         is_woken_ = false;
-        io_.stop();  // needs no memory
+        // Unlike post(), stop() does not allocate. The server then restarts the loop and calls
+        // advance().
+        io_.stop();
     }
 }
 
@@ -104,9 +107,11 @@ void RpcConnection::start_reader() {
     }
 }
 
-// Returns false if the connection is to be closed.
+// Reads and handles requests until the client pauses. Returns false if the connection is to be
+// closed.
 bool RpcConnection::read_until_quiet() try {
-    constexpr int quiet_milliseconds = 250;  // so that a busy client keeps its thread
+    // Wait this long for more input, so that a busy client keeps its thread.
+    constexpr int quiet_milliseconds = 250;
     std::array<std::uint8_t, 4'096> buffer{};
     for (pollfd input{.fd = descriptor_, .events = POLLIN, .revents = 0};
          ::poll(&input, 1, quiet_milliseconds) > 0;) {
@@ -128,7 +133,8 @@ void RpcConnection::end_session() {
 
 void RpcConnection::write() {
     if (is_writing_ || has_sent_all_) return;
-    const bool is_closed = output_->is_closed();  // first, or a last message could be missed
+    // Read this before collecting messages, or else a last message could be missed.
+    const bool is_closed = output_->is_closed();
     if (unsent_.empty()) collect_messages();
     if (unsent_.empty()) {
         has_sent_all_ = is_closed;
@@ -145,7 +151,8 @@ void RpcConnection::write() {
     is_writing_ = true;
 }
 
-// They are sent together, because a system call costs as much as an event.
+// Gathers the waiting messages into one buffer, because a system call costs as much as handling an
+// event.
 void RpcConnection::collect_messages() try {
     constexpr std::size_t bytes_at_once = 16 * 1024;
     messages_ = output_->take_waiting().value_or(Bytes());

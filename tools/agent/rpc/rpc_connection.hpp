@@ -28,7 +28,8 @@ public:
     RpcConnection(const RpcConnection&) = delete;
     RpcConnection& operator=(const RpcConnection&) = delete;
 
-    // Starts whatever is due. Call it at first, and whenever `io` has stopped or thrown.
+    // Starts the reads, writes and timers that are due. Call it once after construction, and
+    // whenever `io` has stopped or thrown.
     void advance();
     // Accepts no more requests, and sends what is queued.
     void close() { output_->close(); }
@@ -51,20 +52,21 @@ private:
     void write();
     void collect_messages();
 
-    // All streams and queries of a client share one queue, so mostly its bytes limit it.
+    // All streams and queries of a client share one queue. This limit is high, so the queue usually
+    // reaches its limit on bytes first.
     static constexpr std::size_t queued_records_max = 16'384;
 
     asio::io_context& io_;
     asio::ip::tcp::socket socket_;
-    const int descriptor_ = socket_.native_handle();  // for the reader
+    const int descriptor_ = socket_.native_handle();  // The raw socket, for the reader thread.
     asio::steady_timer timer_{io_};
     const OnOver on_over_;
     const std::shared_ptr<ClientOutput> output_ =
         std::make_shared<ClientOutput>(ClientOutput::usual_patience, queued_records_max, [this] { wake(); });
     RpcSession session_;
     Bytes messages_;
-    BytesView unsent_;           // of `messages_`
-    Limit limit_ = Limit::none;  // for which `timer_` was last set
+    BytesView unsent_;           // The part of `messages_` that is not sent yet.
+    Limit limit_ = Limit::none;  // The time limit for which `timer_` was last set.
     bool awaits_request_ = false;
     bool is_writing_ = false;
     bool has_sent_all_ = false;

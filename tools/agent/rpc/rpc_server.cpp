@@ -17,7 +17,7 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::uint16_t usual_port = 7373;  // as in Go
+constexpr std::uint16_t usual_port = 7373;  // The default RPC port of Go's agent.
 
 }  // namespace
 
@@ -70,7 +70,8 @@ void RpcServer::serve(RpcAgent agent) {
     thread_ = start_worker([this](const std::stop_token& stop) { run(stop); });
 }
 
-// The loop stops or throws if memory runs out, and may have lost a handler then.
+// The event loop stops or throws if memory runs out, and may lose a completion handler. So each
+// restart resumes all listeners and clients.
 void RpcServer::run(const std::stop_token& stop) {
     for (io_.restart(); !stop.stop_requested(); io_.restart()) {
         for (const auto& listener : listeners_) listener->accepts.resume();
@@ -108,13 +109,15 @@ void RpcServer::on_event(const serf::Event& event) {
     for (const auto& client : clients_) client->session().on_event(event);
 }
 
-// Asio's accept would let event handlers inherit the connection.
+// Uses accept_client(), because with Asio's accept, the processes of event handlers would inherit
+// the connection.
 bool RpcServer::accept(const rpc::Socket& listener) {
     asio::ip::tcp::socket socket(io_);
     const int client = accept_client(listener.descriptor());
     if (client < 0) return errno == EAGAIN;
     try {
-        socket.assign(asio::ip::tcp::v4(), client);  // nothing that we call depends on the family
+        // v4() also serves for IPv6 clients: no call that we make depends on the address family.
+        socket.assign(asio::ip::tcp::v4(), client);
     } catch (const std::exception&) {
         os::close_socket(client);
         return false;
@@ -142,7 +145,8 @@ void RpcServer::add(asio::ip::tcp::socket socket) {
     const auto disconnected = static_cast<std::size_t>(std::count_if(
         clients_.begin(), clients_.end(), [](const auto& other) { return other->is_disconnected(); }));
     const bool is_full = clients_.size() - disconnected >= clients_max_;
-    // Disconnected clients take threads until their commands have ended.
+    // Disconnected clients are limited, too, because each keeps a thread until its command has
+    // ended.
     const bool is_crowded = is_full || disconnected >= clients_max_;
     const bool was_crowded = std::exchange(is_crowded_, is_crowded);
     if (is_crowded && !was_crowded)

@@ -30,10 +30,11 @@ public:
     RpcServer(const RpcServer&) = delete;
     RpcServer& operator=(const RpcServer&) = delete;
 
-    // Call once. If the node advertises IPv6, a server at 0.0.0.0 now listens on IPv6, too.
+    // Starts serving clients; call it once. If the node advertises IPv6, a server at 0.0.0.0 now
+    // listens on IPv6, too.
     void serve(RpcAgent agent);
     std::uint16_t port() const;
-    // Any thread.
+    // Passes the event to the clients that follow events. May be called from any thread.
     void on_event(const serf::Event& event);
 
 private:
@@ -49,11 +50,13 @@ private:
     const std::size_t clients_max_;
     std::optional<RpcAgent> agent_;
     asio::io_context io_{1};
-    // IPv6 may need a second one, because the first is bound before the node chooses its address.
+    // IPv6 may need a second listener, because the first is bound before the node chooses its
+    // address.
     std::vector<std::unique_ptr<Listener>> listeners_;
     std::mutex mutex_;  // held by the loop to change `clients_`, and by other threads to read it
     Clients clients_;
-    bool is_crowded_ = false;  // when the latest client came
+    // Whether the limit on clients was reached when the latest client connected.
+    bool is_crowded_ = false;
     std::jthread thread_;
 };
 

@@ -12,12 +12,14 @@ namespace memberlist::agent {
 namespace {
 
 constexpr std::size_t rpc_request_bytes_max = 1024 * 1024;
-// Of all streams of a client. The node's thread compares each event with each of them.
+// Limits the filter entries of all streams of a client together, because the node's thread compares
+// each event with each entry.
 constexpr std::size_t filter_entries_max = 4'096;
 
 std::size_t entries_of(const EventFilter& filter) { return std::max<std::size_t>(filter.events.size(), 1); }
 
-// All bodies of Serf's RPC are structs, so bytes stand for a body that its command has encoded.
+// Encodes an answer. A binary body is msgpack that the command has already encoded; this is
+// unambiguous, because all bodies of Serf's RPC are structs.
 Bytes encode_answer(std::uint64_t id, const RpcAnswer& answer) {
     if (!answer.body.is_binary()) return rpc::message(id, answer.error, answer.body);
     Bytes message = rpc::message(id, answer.error, nullptr);
@@ -93,7 +95,9 @@ bool RpcSession::receive(BytesView bytes) {
     }
 }
 
-// Go closes the connection, too, but does not tell the client why. Strangers cannot fill the log.
+// Reports a malformed request, and returns false so that the connection is closed. Go closes it,
+// too, but does not tell the client why. Only accepted clients are logged, so that strangers cannot
+// fill the log.
 bool RpcSession::give_up(const std::string& reason) {
     if (!body_fields_.empty()) answer(request_, {reason, {}});
     if (is_accepted()) complain("a client of --rpc was disconnected: " + reason);
@@ -155,7 +159,8 @@ void RpcSession::handshake(const Request& request) {
 }
 
 void RpcSession::authorize(const Request& request) {
-    // Serf's command line sends SERF_RPC_AUTH with the blanks that the agent has removed.
+    // Also try the key without surrounding white space: the agent trims SERF_RPC_AUTH, but Serf's
+    // command-line tool sends it untrimmed.
     const std::string key(rpc::text_of(request.body, "AuthKey"));
     const bool is_right = is_secret(key, agent_.auth_key) || is_secret(trimmed(key), agent_.auth_key);
     is_authorized_ = is_authorized_ || is_right;
@@ -164,15 +169,16 @@ void RpcSession::authorize(const Request& request) {
 
 void RpcSession::leave(const Request& request) {
     const auto left = agent_.node.serf->leave();
-    // Not answer(), which may wait for the client, while the agent has to end.
+    // Use record() instead of answer(), which could block on a slow client and delay the agent's
+    // exit.
     output_->record(rpc::message(request.id, left ? "" : left.error().message(), {}), true);
     agent_.stop();
 }
 
 // --- streams -------------------------------------------------------------------------------------
 
-// Nothing is answered with the lock: an answer waits for the client, and the node's thread for the
-// lock.
+// Release the lock before answering. A slow client would otherwise hold up the node's thread, which
+// takes this lock.
 void RpcSession::stream(const Request& request) {
     auto filter = parse_event_filter(rpc::text_of(request.body, "Type"));
     if (!filter) return answer(request, {"Invalid event filter", {}});
@@ -240,7 +246,7 @@ void RpcSession::on_event(const serf::Event& event) {
 
 // --- queries -------------------------------------------------------------------------------------
 
-// Only the node limits how many queries are open, and for how long.
+// The session does not limit how many queries are open, or for how long; the node does.
 void RpcSession::query(const Request& request) {
     const std::string name = rpc::text_of(request.body, "Name");
     const std::string payload = rpc::text_of(request.body, "Payload");
@@ -254,7 +260,8 @@ void RpcSession::query(const Request& request) {
         return answer(request, {"Queries cannot contain the '_serf_' prefix", {}});
     const TimePoint now = agent_.node.list.now();
     std::erase_if(queries_, [&](const serf::StartedQuery& query) { return query.deadline < now; });
-    const ClientOutput::Pause pause(*output_);  // the answer comes first
+    // Hold back the query's replies until the answer to this request is queued.
+    const ClientOutput::Pause pause(*output_);
     const auto started = agent_.node.serf->start_query(
         name, as_bytes(payload), options,
         [id = request.id, weak = std::weak_ptr(output_)](const serf::QueryReply& reply) {

@@ -1,8 +1,8 @@
 // RpcSession: Serf's RPC with one client, without I/O. `serf` commands such as `serf members` are
 // such clients.
 //
-// Requests are handled one after the other. Some start a stream, whose records come in between:
-// events, log lines, or the answers to a query.
+// Requests are handled one after the other. Some start a stream, whose records are sent between the
+// answers: events, log lines, or the answers to a query.
 #pragma once
 
 #include <atomic>
@@ -34,7 +34,7 @@ public:
     // Handles what the client sent. Blocks as long as its commands take. Returns false if the
     // connection is to be closed.
     bool receive(BytesView bytes);
-    // The client has gone: ends its queries.
+    // Call this when the client has gone. Cancels its queries.
     void end();
 
     // --- any thread ---
@@ -59,10 +59,10 @@ private:
     };
     // What a client must have sent before a command. The key comes after the handshake.
     enum class Needs : std::uint8_t { nothing, handshake_only, key };
-    // A command that belongs to the connection.
+    // A command that needs the connection's state, so the session handles it itself.
     struct OwnCommand {
         std::string_view name;
-        std::string_view fields;  // as in RpcCommand
+        std::string_view fields;  // The fields of the request's body; see RpcCommand::fields.
         void (RpcSession::*run)(const Request&);
         Needs needs = Needs::key;
     };
@@ -82,19 +82,20 @@ private:
     void respond(const Request& request);
     void leave(const Request& request);
 
-    // Until the client is accepted.
+    // The size limit of a request until the client has completed the handshake and sent the key.
     static constexpr std::size_t first_request_bytes_max = 16 * 1024;
 
     RpcAgent& agent_;
     const std::shared_ptr<ClientOutput> output_;
     rpc::Reader input_{first_request_bytes_max};
-    Request request_;               // the latest
-    std::string_view body_fields_;  // of `request_`, until it has been handled
+    Request request_;  // The latest request.
+    // The fields expected in the body of `request_`. Empty while the next header is awaited.
+    std::string_view body_fields_;
     std::atomic<bool> has_handshake_{false};
     std::atomic<bool> is_authorized_;
     std::vector<serf::StartedQuery> queries_;
-    std::atomic<bool> is_handling_{false};    // a request
-    std::atomic<TimePoint> last_deadline_{};  // of its queries
+    std::atomic<bool> is_handling_{false};    // Whether a request is being handled.
+    std::atomic<TimePoint> last_deadline_{};  // The latest deadline among this client's queries.
 
     mutable std::mutex mutex_;  // guards the members below
     std::map<std::uint64_t, EventFilter> streams_;

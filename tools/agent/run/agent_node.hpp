@@ -1,5 +1,5 @@
-// The two parts of a running agent: the process, which is the same for all, and the node, which is
-// a plain one or Serf's.
+// A running agent has two parts: AgentProcess, which is the same for every agent, and AgentNode,
+// which is either a plain memberlist node or a Serf node.
 #pragma once
 
 #include <atomic>
@@ -25,7 +25,8 @@ public:
     // metrics and the admission policy in `options.config`.
     explicit AgentProcess(Options& options);
 
-    // For memberlist's events and Serf's. `members`: how many this node lists after the event.
+    // Passes an event of memberlist or Serf to all that report or track events. `members` is how
+    // many members this node lists after the event.
     template <class AnyEvent>
     void report(const AnyEvent& event, std::size_t members) {
         readiness.on_event(event, members);
@@ -34,10 +35,11 @@ public:
         feed.on_event(event, members);
         peers->on_event(event);
     }
-    // Returns what the commands need of any node.
+    // Returns the parts of the commands' context that plain nodes and Serf nodes have in common.
     CommandContext control(const Memberlist& list, const Options& options);
 
-    std::atomic<LogLevel> log_level;  ///< Of standard error. The node's own level may be lower.
+    /// The lowest level that is printed on standard error. The node's own log level may be lower.
+    std::atomic<LogLevel> log_level;
     const std::shared_ptr<StopRequest> stop_request;
     const std::shared_ptr<CollectedMetrics> metrics = std::make_shared<CollectedMetrics>();
     EventPrinter events;
@@ -54,7 +56,8 @@ private:
     std::atomic<bool> has_noted_own_seed_ = false;
 };
 
-// The functions are called in this order; those for SIGHUP on another thread, any number of times.
+// The agent calls these functions in the order of their declaration. The exceptions are reload()
+// and reconfigure(), which SIGHUP calls on another thread, any number of times.
 class AgentNode {
 public:
     virtual ~AgentNode() = default;

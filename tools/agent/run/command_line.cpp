@@ -13,7 +13,8 @@ namespace memberlist::agent {
 std::variant<Options, ExitCode> follow_command_line(const std::vector<std::string>& typed) {
     sigset_t usual_signals;
     ::pthread_sigmask(SIG_SETMASK, nullptr, &usual_signals);
-    block_user_signals();  // a SIGHUP may come while the files are read
+    // A SIGHUP while the configuration is being read must not end the process.
+    block_user_signals();
     tools::Parser app("", "memberlist-agent");
     const auto run_command = add_subcommands(app);
     tools::set_manual(app, agent_manual());

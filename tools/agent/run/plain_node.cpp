@@ -111,7 +111,7 @@ public:
         return workers;
     }
 
-    // If the file cannot be used, the previous metadata stays.
+    // Rereads --meta-file. If the file cannot be used, the previous metadata stays.
     void reload(const CommandContext& /*node*/) override {
         if (options_.meta_file.empty()) return;
         if (const auto updated = update_meta(); !updated && updated.error().code != Errc::shutting_down)
@@ -167,7 +167,8 @@ private:
     AgentTables tables_{options_.table_limits};
     std::vector<AgentTables::Lease> configured_tables_;
     const std::shared_ptr<AgentDelegate> delegate_ = std::make_shared<AgentDelegate>(options_, guest_);
-    Result<Memberlist> list_ = Errc::shutting_down;  // last, because it calls the others
+    // Declared last, so that it is destroyed first: the node's callbacks use the other members.
+    Result<Memberlist> list_ = Errc::shutting_down;
 };
 
 }  // namespace

@@ -22,7 +22,8 @@ void warn_about_permissions(const std::string& option, const std::string& file, 
                  "; run 'chmod 600' on the file");
 }
 
-// Names the option that was given, where the library names a field of its configuration.
+// Returns the text of an error at startup. Where the library names a field of its configuration,
+// the text names the option that the user has given.
 std::string explain_refusal(const Error& error, const Options& options) {
     std::string text = error.message();
     if (error.code == Errc::bind_failed) {
@@ -34,7 +35,7 @@ std::string explain_refusal(const Error& error, const Options& options) {
     if (!text.starts_with(prefix)) return text;
     const std::string field =
         text.substr(prefix.size(), text.find_first_of(" [", prefix.size()) - prefix.size());
-    // One such error may quote another.
+    // One configuration error may quote another, so remove the repeated prefix.
     if (const std::size_t again = text.find(prefix, 1); again != text.npos) text.erase(again, prefix.size());
     return options.option_behind(field) + ": " + text.substr(prefix.size());
 }
@@ -45,18 +46,20 @@ ExitCode refuse(const Error& error, const Options& options) {
     return is_bad_input ? ExitCode::bad_input : ExitCode::failure;
 }
 
-// The log comes first, because the thread that waits for signals uses it.
+// Sets up the log before the signal thread, because that thread logs.
 std::shared_ptr<StopRequest> start_log_and_signals(Options& options, const std::atomic<LogLevel>& level) {
     options.config.log =
         [&level, print = error_log(options.log_format, options.config.name)](const LogRecord& record) {
             if (record.level >= level) print(record);
         };
-    // SIGHUP may lower the level, and that of a node is fixed. It logs nothing below debug.
+    // A node's log level cannot change, but SIGHUP may lower ours. So let the node log from debug,
+    // the lowest level that it uses, and filter in the sink above.
     if (!options.sources.paths.empty())
         options.config.log_level = std::min(options.config.log_level, LogLevel::debug);
     block_stop_signals();
     auto stop_request = std::make_shared<StopRequest>();
-    // The engine keeps the leave timeout, and the engine itself may have stalled.
+    // The signal thread enforces a deadline of its own, because the leave timeout runs on the
+    // engine's thread, which may have stalled.
     const Duration stop_timeout = options.serf.is_on ? serf_stop_timeout(options) : plain_leave_timeout;
     watch_stop_signals(stop_request, stop_timeout + output_timeout + std::chrono::seconds(2));
     return stop_request;
@@ -192,7 +195,7 @@ ExitCode run_agent(Options options) {
     const auto control = open_control(options, *context);
     const auto http = control ? open_http(options, *context) : control.error();
     if (!http) {
-        // A client of the control socket may already wait for the node.
+        // Shut the node down first: a client of the control socket may already be waiting for it.
         context->list.shutdown();
         return refuse(http.error(), options);
     }

@@ -18,7 +18,8 @@ void SeedAdvice::on_seeds_tried(const SeedsTried& tried) {
     try {
         worker_ = std::jthread([this](const std::stop_token& stop) { ask_all(stop); });
         is_asking_ = true;
-    } catch (const std::system_error&) {  // no thread now; the next join tries again
+    } catch (const std::system_error&) {
+        // No thread is available now; the next failed join tries again.
         is_asking_ = false;
     }
 }
@@ -41,7 +42,8 @@ void SeedAdvice::ask_all(const std::stop_token& stop) {
                 Logger(config.log, config.log_level, config.name)
                     .warn("cannot join {address}: {error}",
                           {{"address", address}, {"error", Error(Errc::join_failed, advice)}});
-        } catch (const std::exception&) {  // no memory or descriptors; the join has its error
+        } catch (const std::exception&) {
+            // Out of memory or descriptors. Give no advice; the join has reported its own error.
             lock.lock();
             break;
         }

@@ -1,6 +1,6 @@
-// SeedAdvice: when a seed does not understand us, finds out on a thread of its own whether it
-// speaks another transport, and logs which option to use. Asks each address once, and at most
-// eight.
+// SeedAdvice: when a seed does not understand us, finds out on a thread of its own whether the seed
+// uses another transport, and logs which option to use. Asks each address once, and at most eight
+// addresses.
 #pragma once
 
 #include <deque>
@@ -28,7 +28,8 @@ private:
     std::set<SocketAddress> known_;
     std::deque<SocketAddress> waiting_;
     bool is_asking_ = false;
-    std::jthread worker_;  // last, because it uses the others
+    // Declared last, so that the thread is joined before the members that it uses are destroyed.
+    std::jthread worker_;
 };
 
 }  // namespace memberlist::agent

@@ -53,7 +53,7 @@ int ChildProcess::start(const std::function<int(pid_t&)>& spawn) {
 
 bool ChildProcess::has_ended() {
     const std::lock_guard lock(awaited_children().mutex);
-    int status = 255 << 8;  // the exit code 255 stays if the system cannot tell
+    int status = 255 << 8;  // If waitpid() fails, report the exit code 255.
     if (!status_ && ::waitpid(process_, &status, WNOHANG) != 0) status_ = status;
     return status_.has_value();
 }
@@ -87,9 +87,11 @@ void await_other_processes() {
 }
 
 void watch_children() {
-    ::signal(SIGCHLD, SIG_DFL);  // if our parent has us ignore it, the system discards exit codes
+    // If we inherited SIGCHLD as ignored, the system would discard the children's exit codes.
+    ::signal(SIGCHLD, SIG_DFL);
     if (::getpid() != 1) return;
-    // The new thread blocks all signals, and the later ones SIGCHLD.
+    // The reaper thread starts with all signals blocked. This thread and all later ones block
+    // SIGCHLD, so that only the reaper receives it.
     sigset_t all;
     sigset_t blocked;
     sigfillset(&all);

@@ -8,7 +8,7 @@
 
 namespace memberlist::agent {
 
-// A child whose exit code reap_children() does not take away. Not thread-safe.
+// A child process whose exit code is kept even if reap_children() reaps it. Not thread-safe.
 class ChildProcess {
 public:
     ChildProcess() = default;
@@ -17,10 +17,11 @@ public:
     ChildProcess(const ChildProcess&) = delete;
     ChildProcess& operator=(const ChildProcess&) = delete;
 
-    // Once. `spawn` starts the leader of a new process group. Both return 0, or an error number.
+    // Starts the child; call it only once. `spawn` must start the leader of a new process group.
+    // `spawn` and this function return 0, or an error number.
     int start(const std::function<int(pid_t&)>& spawn);
     bool has_ended();
-    // Returns the exit code, or 128 and the number of the signal that ended the child.
+    // Returns the exit code, or 128 plus the number of the signal that ended the child.
     int wait();
     void kill_group() const;
 
@@ -29,15 +30,15 @@ private:
     std::optional<int> status_;  // also written by reap_children(), so guarded by its lock
 };
 
-// Removes all children that have ended from the table of processes.
+// Reaps all children that have ended, so that no zombies remain.
 void reap_children();
 
 // Call it before the first thread starts. As process 1, as in a container, the agent inherits all
 // orphans; then this starts a thread that reaps them.
 void watch_children();
 
-// The end of process 1 kills all others, among them a `leave` that waits for it, such as a preStop
-// hook. As process 1, this gives them two seconds.
+// If the agent is process 1, waits up to two seconds for all other processes to end. The exit of
+// process 1 kills them, including a `leave` command that waits for the agent, as in a preStop hook.
 void await_other_processes();
 
 }  // namespace memberlist::agent

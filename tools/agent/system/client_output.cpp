@@ -7,7 +7,8 @@ namespace memberlist::agent {
 namespace {
 
 constexpr std::size_t answers_max = 16;
-constexpr std::size_t client_bytes_max = 1024 * 1024;  // of answers, and of records
+// Applies separately to the queued answers and to the queued records.
+constexpr std::size_t client_bytes_max = 1024 * 1024;
 
 }  // namespace
 
@@ -26,7 +27,7 @@ bool ClientOutput::answer(Bytes message) {
     return is_reading;
 }
 
-// With the lock. A single answer may be larger.
+// An empty queue accepts an answer of any size. The caller holds `mutex_`.
 bool ClientOutput::has_room_for(const Bytes& answer) const {
     return answers_.empty() ||
            (answers_.size() < answers_max && answer_bytes_ + answer.size() <= client_bytes_max);
@@ -45,7 +46,8 @@ bool ClientOutput::has_room_for_record() {
     return !is_closed_ && admit_record();
 }
 
-// With the lock. The last record that fits may exceed the limit on bytes.
+// Returns whether there is room for a record, and counts a drop if not. The last admitted record
+// may exceed the limit on bytes. The caller holds `mutex_`.
 bool ClientOutput::admit_record() {
     const bool has_room = records_.size() < records_max_ && record_bytes_ < client_bytes_max;
     if (!has_room) ++dropped_;
@@ -76,7 +78,7 @@ std::optional<Bytes> ClientOutput::take_waiting() {
     return take_next();
 }
 
-// With the lock.
+// Removes the next message; answers come before records. The caller holds `mutex_`.
 std::optional<Bytes> ClientOutput::take_next() {
     std::optional<Bytes> next;
     if (!answers_.empty()) {

@@ -16,23 +16,26 @@ namespace memberlist::agent {
 class ClientOutput {
 public:
     static constexpr std::chrono::seconds usual_patience{3};
-    static constexpr std::size_t usual_records_max = 512;  // as in Go, for each stream
+    // Go's agent queues as many records for each stream.
+    static constexpr std::size_t usual_records_max = 512;
 
     ClientOutput() = default;
-    // `patience`: how long answer() waits for a client that does not read. `on_change` is called,
-    // with our lock, if there may be a new message, and a last time when this object is closed.
+    // `patience` is how long answer() waits for a client that does not read. `on_change` is called,
+    // with `mutex_` held, whenever there may be a new message, and a last time when this object is
+    // closed.
     explicit ClientOutput(std::chrono::milliseconds patience, std::size_t records_max = usual_records_max,
                           std::function<void()> on_change = {})
         : patience_(patience), records_max_(records_max), on_change_(std::move(on_change)) {}
 
-    // Adds an answer to a request. If too many wait, blocks until the client has read some of them,
-    // or closes this object if it does not. Returns false if this call has closed it.
+    // Queues an answer to a request. If the queue is full, blocks until the client has read some
+    // answers, or closes this object if the client does not read in time. Returns false if this
+    // call has closed the object.
     bool answer(Bytes message);
-    // Adds a record of a stream. Drops it if too many wait, unless it is the stream's last: clients
-    // wait for that.
+    // Queues a record of a stream. Drops it if the queue is full, unless it is the stream's last
+    // record, which clients wait for.
     void record(Bytes message, bool is_last = false);
-    // Returns whether there is room for a record. If not, counts one as dropped, so that it need
-    // not be made.
+    // Returns whether there is room for a record. If not, counts one as dropped, so that the caller
+    // need not build it.
     bool has_room_for_record();
     // How many records were dropped.
     std::size_t dropped() const;
@@ -51,7 +54,7 @@ public:
         ClientOutput& output_;
     };
 
-    // Does not wait. nullopt: there is no message.
+    // Returns the next message, or nullopt if none is waiting. Does not block.
     std::optional<Bytes> take_waiting();
     // Accepts no more messages. take_waiting() still returns those that wait.
     void close();

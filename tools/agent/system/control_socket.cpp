@@ -22,13 +22,14 @@ namespace fs = std::filesystem;
 fs::path folder_from(const char* variable) {
     const char* const value = std::getenv(variable);
     const std::string_view folders = value == nullptr ? "" : value;
-    return fs::path(folders.substr(0, folders.find(':')));  // systemd may set several
+    // systemd may list several folders, separated by colons.
+    return fs::path(folders.substr(0, folders.find(':')));
 }
 
 constexpr const char* system_folder = "/run/memberlist";
 constexpr const char* folder_variable = "MEMBERLIST_SOCKET_DIR";
 
-// Does not follow a link. Returns no user if the file is missing.
+// Returns the file's owner, without following a link, or -1 if the file is missing.
 uid_t owner_of(const fs::path& path) {
     struct stat file {};
     return ::lstat(path.c_str(), &file) == 0 ? file.st_uid : static_cast<uid_t>(-1);
@@ -36,19 +37,21 @@ uid_t owner_of(const fs::path& path) {
 
 bool is_trusted_user(uid_t user) { return user == ::geteuid() || user == 0; }
 
-// Checks a link as well as its target. A missing file is nobody's.
+// Whether the file, or the target of a link, belongs to a user other than us and root. False for a
+// missing file.
 bool is_of_other_user(const fs::path& path) {
     struct stat file {};
     return (::lstat(path.c_str(), &file) == 0 && !is_trusted_user(file.st_uid)) ||
            (::stat(path.c_str(), &file) == 0 && !is_trusted_user(file.st_uid));
 }
 
-// The folders that the service manager or the session has made for this user. After `su` or
-// `sudo -E`, the variables still name those of the previous user.
+// Returns the runtime folders that the service manager or the session has made for this user. Skips
+// those of other users: after `su` or `sudo -E`, the variables still name the previous user's
+// folders.
 std::vector<fs::path> runtime_folders() {
     std::vector<fs::path> all;
     if (const auto own = folder_from("RUNTIME_DIRECTORY"); !own.empty())
-        all.push_back((own / "").parent_path());  // without a final slash
+        all.push_back((own / "").parent_path());  // This removes a final slash.
     if (const auto user = folder_from("XDG_RUNTIME_DIR"); !user.empty()) all.push_back(user / "memberlist");
     std::erase_if(all, [](const fs::path& folder) {
         return is_of_other_user(folder) || is_of_other_user(folder.parent_path());
@@ -56,19 +59,20 @@ std::vector<fs::path> runtime_folders() {
     return all;
 }
 
-// Whether it is a folder, not a link to one, in which only `user` and root can put files.
+// Whether `path` is a real folder, not a link, in which only `user` and root can create files.
 bool is_folder_of(uid_t user, const fs::path& path) {
     struct stat file {};
     return ::lstat(path.c_str(), &file) == 0 && S_ISDIR(file.st_mode) && file.st_uid == user &&
            (file.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
-// The folders for agents without a runtime folder, the best first. Another user may have been there
-// first, so check them before use.
+// The folders for agents without a runtime folder, the best first. Another user may have created
+// them first, so check their owner before use.
 std::vector<fs::path> fallback_folders() {
     if (const char* const chosen = std::getenv(folder_variable)) {
         if (*chosen == '\0') return {};
-        return {(fs::path(chosen) / "").parent_path()};  // lstat() follows a link before a slash
+        // Remove a final slash, which would make lstat() follow a link.
+        return {(fs::path(chosen) / "").parent_path()};
     }
     const fs::path temporary = "/tmp/memberlist-" + std::to_string(::geteuid());
     if (::geteuid() != 0) return {temporary};
@@ -78,18 +82,21 @@ std::vector<fs::path> fallback_folders() {
 // Creates the folder for this agent's socket. Empty if there is no usable one.
 fs::path make_control_folder() {
     for (const fs::path& folder : runtime_folders()) {
-        ::mkdir(folder.c_str(), S_IRWXU);  // another user may have been faster
+        // Another user may have created the folder first, so its owner is checked again below.
+        ::mkdir(folder.c_str(), S_IRWXU);
         if (!is_of_other_user(folder) && ::access(folder.c_str(), W_OK) == 0) return folder;
     }
     for (const fs::path& folder : fallback_folders()) {
-        // Others may look into root's, so that their commands can say that they need root.
+        // Other users may list /run/memberlist, so that their commands find the socket and can say
+        // that root is needed.
         ::mkdir(folder.c_str(), folder == system_folder ? 0755 : S_IRWXU);
         if (is_folder_of(::geteuid(), folder) && ::access(folder.c_str(), W_OK) == 0) return folder;
     }
     return {};
 }
 
-// 0 if a process accepts connections there; otherwise why not. Does not wait for it.
+// Returns 0 if a process accepts connections on the socket at `path`, or else an error number. Does
+// not block.
 int try_to_connect(const std::string& path) {
     sockaddr_un address{};
     if (path.size() >= sizeof address.sun_path) return ENAMETOOLONG;
@@ -99,7 +106,8 @@ int try_to_connect(const std::string& path) {
     if (descriptor < 0) return errno;
     const bool is_open = ::fcntl(descriptor, F_SETFL, O_NONBLOCK) == 0 &&
                          ::connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-    const int error = is_open || errno == EAGAIN ? 0 : errno;  // EAGAIN: it is busy
+    // EAGAIN means that a process listens, but its backlog is full.
+    const int error = is_open || errno == EAGAIN ? 0 : errno;
     ::close(descriptor);
     return error;
 }
@@ -108,7 +116,8 @@ int try_to_connect(const std::string& path) {
 struct Sockets {
     std::set<std::string> open;
     std::set<std::string> forbidden;
-    std::set<std::string> foreign;  // another user has put them there; not tried
+    // Sockets that belong to another user; we do not try to connect to them.
+    std::set<std::string> foreign;
 };
 
 Sockets sockets_in(const std::vector<fs::path>& folders) {
@@ -161,7 +170,8 @@ std::string usual_control_path(const SocketAddress& bound) {
 
 std::vector<fs::path> control_folders() {
     auto all = runtime_folders();
-    // It may belong to the user of the systemd unit, if only root can have created it.
+    // The system folder may belong to the systemd unit's user. Trust it if only root can have
+    // created it.
     const bool is_from_root = is_folder_of(0, "/run") || owner_of(system_folder) == 0;
     if (std::getenv(folder_variable) == nullptr && is_from_root) all.emplace_back(system_folder);
     for (const fs::path& folder : fallback_folders()) {
@@ -187,7 +197,8 @@ Result<std::string> find_agent(const std::vector<fs::path>& folders) {
                 ". If the agent was started with --control PATH, repeat that option here");
 }
 
-// Another agent may take its place at once.
+// Also compares the socket file's identity, because a new agent may listen at the same path at
+// once.
 std::function<bool()> watch_agent(const std::string& path) {
     return
         [path, agent = identity_of(path)] { return identity_of(path) != agent || try_to_connect(path) != 0; };

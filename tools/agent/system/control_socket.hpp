@@ -1,4 +1,4 @@
-// Where the control sockets of agents are.
+// Chooses the path of an agent's control socket, and finds the sockets of running agents.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,8 @@ namespace memberlist::agent {
 // too, from another network namespace, agent-IP-PORT-PID.sock.
 std::string usual_control_path(const SocketAddress& bound);
 
-// The folders in which commands look for sockets: those above, and for every user /run/memberlist,
-// which the systemd unit uses. Creates nothing.
+// Returns the folders in which commands look for sockets: those that usual_control_path() lists
+// and, for every user, /run/memberlist, which the systemd unit uses. Creates nothing.
 std::vector<std::filesystem::path> control_folders();
 
 // Returns the socket of the only agent that listens in one of these folders and that this user may
@@ -37,17 +37,16 @@ Result<std::string> find_agent(const std::vector<std::filesystem::path>& folders
 
 // Returns a function that says whether the agent that listens on this socket now has ended.
 std::function<bool()> watch_agent(const std::string& path);
-// Waits until that agent has ended, for at most `limit`. Returns whether
-// it has.
+// Waits until the agent that listens on `path` has ended, for at most `limit`. Returns whether it
+// has ended.
 bool wait_for_end(const std::string& path, Duration limit);
 
-// Makes `path` free for a new socket: removes one that nobody listens on.
-// Errors:
-// - `bind_failed`: a process listens on it, it is no socket, or it cannot be removed.
+// Makes `path` free for a new socket, by removing a stale socket that nobody listens on. Error:
+// `bind_failed`, if a process listens on `path`, or the file is not a socket, or cannot be removed.
 Result<void> clear_control_path(const std::string& path);
 
-// The file of a socket that we have bound. Removes it when destroyed, unless another agent has put
-// its own in the place.
+// The file of a socket that we have bound. Removes it when destroyed, unless another agent has
+// replaced it with its own socket.
 class SocketFile {
 public:
     explicit SocketFile(std::string path);

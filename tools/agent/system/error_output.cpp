@@ -28,7 +28,7 @@ std::string dropped_line(tools::LineClock::Time time, std::size_t count) {
          time});
 }
 
-// The name comes first, as with a prefix of Go's loggers, so that the rest equals Go's line.
+// Puts the node's name first, like the prefix of a Go logger, so that the rest equals Go's line.
 std::string text_line(const LogRecord& record, const std::string& line) {
     return render_text(record.node, name_bytes_shown, TextForm::field) + " " + line;
 }
@@ -54,7 +54,7 @@ tools::LineQueue& lines() {
     return *queue;
 }
 
-// How a complaint is written.
+// Returns the function that formats the messages of complain(). error_log() replaces it.
 std::function<std::string(const std::string&, LogLevel)>& complaint_line() {
     static std::function<std::string(const std::string&, LogLevel)> line =
         [](const std::string& message, LogLevel) { return tools::complaint("memberlist-agent", message); };

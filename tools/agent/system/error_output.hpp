@@ -23,7 +23,7 @@ std::string record_line(OutputFormat format, const LogRecord& record);
 // Returns log_line() for a line of Go's agent, whose message brings its own prefix, such as
 // "serf: ". The message is printable, and has no placeholders.
 std::string go_agent_line(const LogRecord& record);
-// Prints such a line, in the form of the log.
+// Prints a go_agent_line() on standard error, as text or JSON.
 void print_go_agent_line(OutputFormat format, const LogRecord& record);
 
 // Prints the message as one printable line: a log record or, before error_log() is called,

@@ -12,7 +12,8 @@ namespace memberlist::agent {
 
 namespace {
 
-// The node accepts no more streams than half of the soft limit allows.
+// Raises the soft limit on open files to the hard limit, because the node accepts streams only up
+// to half of the soft limit.
 void raise_descriptor_limit() {
     rlimit limit{};
     if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;

@@ -7,7 +7,8 @@
 
 namespace memberlist::agent {
 
-// The time depends only on the length of `given`. Needs no provider of OpenSSL, so it cannot fail.
+// Compares in constant time: the duration depends only on the length of `given`. Needs no OpenSSL
+// provider, so it cannot fail.
 inline bool is_secret(std::string_view given, std::string_view secret) {
     const bool has_its_length = given.size() == secret.size();
     const std::string_view compared = has_its_length ? secret : given;

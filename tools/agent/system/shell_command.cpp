@@ -19,7 +19,8 @@ namespace memberlist::agent {
 
 namespace {
 
-// After the end of the shell, for a filter through which it has printed, such as tee.
+// How long to keep reading after the shell has ended, in case its output still passes through a
+// filter such as tee.
 constexpr std::chrono::milliseconds last_output_time{100};
 
 Error system_error(int code) {
@@ -41,7 +42,7 @@ struct Pipe {
         ends.at(end) = -1;
     }
 
-    std::array<int, 2> ends{-1, -1};  // to read, to write
+    std::array<int, 2> ends{-1, -1};  // The read end and the write end.
     bool is_open = open_pipe(ends);
 };
 
@@ -53,7 +54,7 @@ std::vector<std::string> environment_of(const ShellCommand& command) {
         const bool is_replaced =
             std::any_of(command.environment.begin(), command.environment.end(),
                         [&](const std::string& variable) { return variable.starts_with(name); });
-        // Those of memberlist may hold the cluster's key.
+        // Leave out the MEMBERLIST_ variables, which may hold the cluster's key.
         if (!text.starts_with("MEMBERLIST_") && !is_replaced) all.push_back(text);
     }
     return all;
@@ -67,8 +68,9 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
     return all;
 }
 
-// In a process group of its own, and without the signals that we block. A service that outlives us
-// must not hold our sockets and files. `output`: -1 for ours.
+// Starts the shell in its own process group, with no signals blocked. Our other descriptors are
+// closed, so that a service that outlives the agent does not hold them. If `output` is -1, the
+// shell inherits our standard output and error.
 int spawn(const ShellCommand& command, int input, int output, pid_t& process) {
     std::vector<std::string> arguments{"sh", "-c", shell_prelude() + command.command};
     std::vector<std::string> environment = environment_of(command);
@@ -116,8 +118,8 @@ public:
         return error;
     }
 
-    // Writes and reads what it can. If there is nothing to do, waits a little, and longer each
-    // time.
+    // Writes input to the command and reads its output, as far as the pipes allow. If neither is
+    // ready, waits a little, and longer each time.
     void exchange() {
         constexpr int pause_ms_max = 50;
         if (unwritten_.empty()) input_.close(1);
@@ -126,14 +128,15 @@ public:
             ::poll(ends.data(), ends.size(), pause_ms_) > 0 ? 1 : std::min(2 * pause_ms_, pause_ms_max);
         if (ends[1].revents != 0) {
             const ssize_t written = ::write(input_.ends[1], unwritten_.data(), unwritten_.size());
-            // A command need not read its input.
+            // If the write fails, drop the rest: a command need not read its input.
             unwritten_.remove_prefix(written < 0 ? unwritten_.size() : static_cast<std::size_t>(written));
         }
         if (ends[0].revents != 0) read();
     }
 
-    // A service that writes to a pipe without a reader dies of SIGPIPE. This reader lives as long
-    // as the service, even if we end.
+    // Starts a `cat` that discards the remaining output, because a background service would die of
+    // SIGPIPE if its pipe had no reader. The `cat` lives as long as the service, even if the agent
+    // ends.
     void discard_further_output() const {
         const ShellCommand reader{"exec 3<&0 >/dev/null 2>&1; cd /; cat <&3 &", {}, {}, {}};
         ChildProcess shell;
@@ -146,7 +149,7 @@ public:
     const std::string& last_output() const { return last_output_; }
 
 private:
-    // As much as a pipe holds.
+    // Reads up to 64 KiB, the capacity of a pipe, and keeps only the end of the output.
     void read() {
         std::array<char, 64 * 1024> buffer{};
         const ssize_t bytes = ::read(output_.ends[0], buffer.data(), buffer.size());
@@ -177,8 +180,9 @@ ShellEnd await_shell(ChildProcess& shell, ShellPipes& pipes, Duration timeout, c
 
 }  // namespace
 
-// Go waits until nobody holds the output any more (invoke.go invokeEventScript), so a service that
-// a handler starts holds up all later events.
+// Unlike Go, waits only for the shell. Go waits until all processes have closed the output
+// (invoke.go invokeEventScript), so there a service that a handler starts holds up all later
+// events.
 Result<ShellResult> run_shell(const ShellCommand& command, const std::stop_token& stop) {
     ShellPipes pipes(command);
     ChildProcess shell;

@@ -13,17 +13,20 @@ namespace memberlist::agent {
 
 struct ShellCommand {
     std::string command;
-    std::vector<std::string> environment;  ///< NAME=VALUE, besides our own.
-    std::string input;                     ///< For its standard input.
+    /// NAME=VALUE entries, added to the agent's own environment.
+    std::vector<std::string> environment;
+    std::string input;  ///< Written to the command's standard input.
     Duration timeout{};
-    std::size_t output_bytes_kept = 8'192;  ///< As in Go.
+    /// How much of the end of the output is kept. Go's agent keeps the same amount.
+    std::size_t output_bytes_kept = 8'192;
 };
 
 // A command that prints more is taken for an endless loop.
 inline constexpr std::size_t shell_output_mib_max = 64;
 
 enum class ShellEnd : std::uint8_t {
-    exited,  ///< By itself. In the other cases it was killed, with everything it had started.
+    /// The shell ended by itself. In the other cases it was killed, with everything it had started.
+    exited,
     timed_out,
     printed_too_much,
     stopped,
@@ -31,12 +34,13 @@ enum class ShellEnd : std::uint8_t {
 
 struct ShellResult {
     ShellEnd end = ShellEnd::exited;
-    int exit_code = 0;   ///< 128 and the number of the signal that ended it.
-    std::string output;  ///< The end of standard output and standard error.
+    int exit_code = 0;   ///< If a signal ended the shell, 128 plus the signal's number.
+    std::string output;  ///< The last bytes of standard output and standard error, combined.
 };
 
-// Waits for the shell, but not for what it has started in the background. That lives on, and what
-// it prints later is discarded. Error: one of the system, if the shell could not be started.
+// Runs the command and waits for the shell, but not for processes that it has started in the
+// background. Those live on, and their later output is discarded. Fails with a system error if the
+// shell cannot be started.
 Result<ShellResult> run_shell(const ShellCommand& command, const std::stop_token& stop);
 
 }  // namespace memberlist::agent

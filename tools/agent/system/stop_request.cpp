@@ -24,7 +24,7 @@ sigset_t stop_signals() {
     return set;
 }
 
-// The command `leave` sends SIGTERM to its own process.
+// A signal from our own process counts as a command, because `leave` sends SIGTERM that way.
 StopCause wait_for_stop_signal() {
     const sigset_t set = stop_signals();
     for (;;) {
@@ -35,8 +35,8 @@ StopCause wait_for_stop_signal() {
     }
 }
 
-// Returns false if no signal arrived within `limit`. Ignores our own, which the command `leave`
-// sends.
+// Returns false if no signal arrived within `limit`. Ignores the signal that the command `leave`
+// sends to our own process.
 bool wait_for_second_signal(Duration limit) {
     const sigset_t set = stop_signals();
     const auto end = std::chrono::steady_clock::now() + limit;

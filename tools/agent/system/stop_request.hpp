@@ -13,7 +13,7 @@
 namespace memberlist::agent {
 
 enum class StopCause : std::uint8_t {
-    command,    ///< Or a reason of the agent's own.
+    command,    ///< The command `leave`, or the agent's own decision to stop.
     terminate,  ///< SIGTERM.
     interrupt,  ///< SIGINT.
 };

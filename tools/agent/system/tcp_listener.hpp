@@ -10,16 +10,16 @@
 
 namespace memberlist::agent {
 
-// Which clients a socket at :: accepts.
+// Which address families a socket that is bound to the IPv6 wildcard address (::) accepts.
 enum class Families { system_default, ipv6_only, both };
 
 // Listens on this address. Port 0 picks a free port. Error: `bind_failed`.
 Result<serf::rpc::Socket> listen_on(const SocketAddress& address,
                                     Families families = Families::system_default);
 
-// A server at 0.0.0.0 must be reachable at the address that its node advertises. Listens on :: at
-// the port of `address` if that takes IPv6. Returns nullopt if it does not, or, after a warning
-// that names `option`, if the host refuses.
+// A server at 0.0.0.0 must be reachable at the address that its node advertises. So if `address` is
+// 0.0.0.0 and `advertised` is IPv6, this listens on :: at the same port. Returns nullopt otherwise,
+// and also, after a warning that names `option`, if listening fails.
 std::optional<serf::rpc::Socket> listen_on_ipv6_if_needed(const SocketAddress& address,
                                                           const IpAddress& advertised, Families families,
                                                           const std::string& option);

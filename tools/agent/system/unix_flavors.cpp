@@ -51,8 +51,8 @@ namespace {
 std::atomic<bool> has_signaled_itself = false;
 }
 
-// Never waits, because shutdown() would not end that. The client would inherit O_NONBLOCK from the
-// listener.
+// Never blocks, because on macOS shutdown() does not interrupt accept(). Clears O_NONBLOCK, which
+// the client's socket would inherit from the listener.
 int accept_client(int listener) {
     pollfd waiting{.fd = listener, .events = POLLIN, .revents = 0};
     if (::poll(&waiting, 1, 0) != 1) {
@@ -77,7 +77,8 @@ void signal_own_process(int number) {
     ::kill(::getpid(), number);
 }
 
-// sigwait() has no limit, and does not name the sender.
+// macOS has only sigwait(), which has no timeout and does not name the sender. So this polls for
+// pending signals, and uses a flag to recognize our own.
 std::optional<TakenSignal> take_signal(const sigset_t& set, std::optional<Duration> limit) {
     const auto end = std::chrono::steady_clock::now() + limit.value_or(Duration::zero());
     for (sigset_t pending = 0; limit && (::sigpending(&pending) != 0 || (pending & set) == 0);) {
@@ -128,8 +129,8 @@ void bound_malloc() {
     ::mallopt(M_TRIM_THRESHOLD, large_block_bytes);
 }
 
-// For threads that start from now on. glibc reads RLIMIT_STACK only when the program starts, and
-// std::thread has no setting.
+// Limits the stacks of threads that start from now on. This needs a pthread default, because glibc
+// reads RLIMIT_STACK only when the program starts, and std::thread has no setting.
 void bound_stacks() {
     constexpr std::size_t stack_bytes = 1024 * 1024;
     pthread_attr_t attributes;
@@ -140,7 +141,8 @@ void bound_stacks() {
 
 void return_free_memory() {
     constexpr std::size_t free_bytes_max = 256 * 1024;
-    // Memory that was returned still counts as free until it is used again.
+    // mallinfo2() still counts memory that was returned to the system as free, so track that
+    // amount.
     static std::size_t returned = 0;
     const std::size_t free = ::mallinfo2().fordblks;
     returned = std::min(returned, free);

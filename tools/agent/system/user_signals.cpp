@@ -28,7 +28,9 @@ int wait_for_user_signal() {
 void block_user_signals() {
     const sigset_t set = user_signals();
     pthread_sigmask(SIG_BLOCK, &set, nullptr);
-    ::signal(SIGHUP, SIG_DFL);  // nohup ignores it, and then the BSDs discard it although blocked
+    // nohup sets SIGHUP to be ignored, and the BSDs discard an ignored signal even while it is
+    // blocked.
+    ::signal(SIGHUP, SIG_DFL);
 }
 
 void follow_user_signals(const std::stop_token& stop, const std::function<void()>& on_hangup,

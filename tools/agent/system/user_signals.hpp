@@ -7,8 +7,8 @@
 
 namespace memberlist::agent {
 
-// Blocks both signals for all threads; call it before the first thread starts. Unblocked, they end
-// the agent.
+// Blocks SIGHUP and SIGUSR1 for all threads; call it before the first thread starts. If they were
+// not blocked, these signals would end the agent.
 void block_user_signals();
 
 // Calls `on_hangup` on every SIGHUP and `on_report` on every SIGUSR1, until `stop` is requested.

@@ -17,7 +17,8 @@ namespace memberlist::agent {
 
 inline void wipe(std::string& secret) { OPENSSL_cleanse(secret.data(), secret.size()); }
 inline void wipe(Bytes& secret) {
-    if (!secret.empty()) OPENSSL_cleanse(secret.data(), secret.size());  // or moved from
+    // A vector that was moved from is empty, too.
+    if (!secret.empty()) OPENSSL_cleanse(secret.data(), secret.size());
 }
 inline void wipe(std::vector<Bytes>& secrets) {
     for (Bytes& secret : secrets) wipe(secret);

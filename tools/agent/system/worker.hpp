@@ -1,4 +1,4 @@
-// The threads of the agent's own work.
+// Helpers for the agent's own background threads.
 #pragma once
 
 #include <chrono>
@@ -12,8 +12,8 @@
 
 namespace memberlist::agent {
 
-// Runs `work(stop)` on a thread. If it runs out of memory, which would otherwise end the process,
-// it starts again after a pause.
+// Runs `work(stop)` on a new thread. If `work` throws std::bad_alloc, which would otherwise end the
+// process, it is started again after a pause.
 template <class Work>
 std::jthread start_worker(Work work) {
     return std::jthread([work = std::move(work)](const std::stop_token& stop) {
