@@ -18,15 +18,16 @@ enum class Severity : std::uint8_t {
 
 struct Finding {
     Severity severity = Severity::warning;
-    std::string_view kind;             ///< A stable name for programs, such as "udp-blocked".
-    std::vector<std::string> members;  ///< The names of the members concerned, as they are.
-    std::string problem;               ///< One sentence, printable.
-    std::string advice;                ///< One or two sentences.
+    std::string_view kind;  ///< A stable name for programs, such as "udp-blocked".
+    /// The names of the members concerned, as raw bytes that are not escaped.
+    std::vector<std::string> members;
+    std::string problem;  ///< One sentence, printable.
+    std::string advice;   ///< One or two sentences.
     /// The instances or partitions of a ring that are concerned.
     std::vector<std::string> instances = {};
 };
 
-// More findings of one kind are only counted, in the last one.
+// The limit on findings of one kind. The last one that is kept says how many there were.
 inline constexpr std::size_t findings_per_kind_max = 400;
 
 std::vector<Finding> diagnose(const Observations& seen);

@@ -18,12 +18,12 @@ inline std::string shown(std::string_view name) {
     return readable_text(name, name_bytes_shown, TextForm::sentence);
 }
 
-// "db-1 (10.0.0.1:7946)"
+// Formats a member as "db-1 (10.0.0.1:7946)".
 inline std::string shown(const ObservedMember& member) {
     return shown(member.name) + " (" + member.address.to_string() + ")";
 }
 
-// "a", "a and b", "a, b and c", or "a, b, c, d and 7 others".
+// Formats a list as "a", "a and b", "a, b and c", or "a, b, c, d and 7 others".
 inline std::string shown(const std::vector<std::string>& names) {
     constexpr std::size_t names_max = 5;
     const std::size_t listed = names.size() <= names_max ? names.size() : names_max - 1;
@@ -36,7 +36,7 @@ inline std::string shown(const std::vector<std::string>& names) {
     return text;
 }
 
-// "lists" or "list", for so many subjects.
+// Makes a verb agree with the number of its subjects: "lists" for one, "list" for several.
 inline std::string verb(const std::string& plural, std::size_t subjects) {
     return subjects == 1 ? plural + "s" : plural;
 }

@@ -51,7 +51,8 @@ void ListFetcher::ask_at_once(std::span<Question> questions, Duration timeout) {
     run_all(io_, std::move(tasks));
 }
 
-// A node that answers a ping in time, but not this, may only have a large state.
+// Asks one node for its list. If the list times out but the node answers a ping, its state may just
+// be large, so the question deserves a retry.
 asio::awaitable<void> ListFetcher::ask(Question& question, Duration timeout) {
     std::vector<SocketAddress> addresses{question.address};
     question.reply = co_await ask_for_members(io_, frame_, std::move(addresses), timeout, options_.route);

@@ -1,4 +1,4 @@
-// ListFetcher: asks nodes for their lists, which come with the application's state.
+// ListFetcher: asks nodes for their member lists, which come with the application's state.
 //
 // It begins with a few nodes at a time, and asks more at once only while the answers are small. So
 // large states exhaust neither our memory nor the time of the other answers. Not thread-safe.
@@ -17,11 +17,11 @@ void run_all(asio::io_context& io, Tasks tasks);
 
 class ListFetcher {
 public:
-    // Both outlive this object.
+    // `io` and `options` must outlive this object.
     ListFetcher(asio::io_context& io, const ObserveOptions& options) : io_(io), options_(options) {}
 
-    // For each number below `count`, calls `address_of` when its turn has come, and unless that
-    // returns nullopt, `take`.
+    // Fetches up to `count` lists. For each index, calls `address_of` just before asking, and
+    // passes the reply to `take`. An index is skipped if `address_of` returns nullopt.
     void fetch(std::size_t count, FunctionRef<std::optional<SocketAddress>(std::size_t)> address_of,
                FunctionRef<void(std::size_t, StreamReply&)> take);
 

@@ -8,9 +8,10 @@ namespace memberlist::tools {
 
 namespace {
 
-// A member on the same host reaches it even at a wrong address. So those decide that are known to
-// run elsewhere: on other hosts if it answers on this one, and on this one if we find nothing
-// there.
+// Whether the member is unreachable from other hosts. A member on its own host reaches it even at a
+// wrong address, so only pings from members known to run elsewhere count. If the member answers on
+// this host, those are the members on other hosts; if we cannot reach it at all, those on this
+// host.
 bool is_missed_across_hosts(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
     const bool runs_here = member.answers_packets && member.is_on_this_host();
@@ -27,7 +28,8 @@ bool is_missed_across_hosts(const Observations& seen, std::size_t index) {
     return is_missed;
 }
 
-// Absent if no member has pinged it for us, or if the answers may only have been late.
+// Whether the member answers other members' pings. Absent if none has pinged it for us, or if the
+// answers may only have been late.
 std::optional<bool> answers_members(const Observations& seen, std::size_t member) {
     if (is_missed_across_hosts(seen, member)) return false;
     std::optional<bool> answers;
@@ -37,8 +39,8 @@ std::optional<bool> answers_members(const Observations& seen, std::size_t member
         if (!pace_explains_path(seen, path)) answers = false;
     }
     if (answers.has_value() || is_unsteady(seen.members[member])) return answers;
-    // Members that have given it up are not asked to ping it. But its own pings tell as much,
-    // because their answers go to the address that it advertises.
+    // Members that consider this member dead are not asked to ping it. But its own pings tell as
+    // much, because their answers go to the address that it advertises.
     for (const ObservedPath& path : seen.paths) {
         if (path.from != member) continue;
         if (path.is_answered) return std::nullopt;
@@ -47,8 +49,9 @@ std::optional<bool> answers_members(const Observations& seen, std::size_t member
     return answers;
 }
 
-// A member that is bound to 0.0.0.0 answers at every address of its host. If a member advertises
-// this very address instead, it has only taken the place of the other.
+// Whether another member on this host uses the same port, and so may answer at this member's
+// address: one that is bound to 0.0.0.0 answers at every address of its host. False if an answering
+// member advertises exactly this address, because it has then just replaced this member.
 bool shares_address_with_member(const Observations& seen, const ObservedMember& member) {
     bool is_shared = false;
     for (const ObservedMember& other : seen.members) {

@@ -6,7 +6,7 @@
 
 namespace memberlist::tools {
 
-// The members that we asked to ping one of them.
+// The members that we asked to ping a given member, by whether they got an answer.
 struct Witnesses {
     std::vector<std::string> answered;
     std::vector<std::string> unanswered;

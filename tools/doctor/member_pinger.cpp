@@ -15,10 +15,10 @@ namespace {
 using Answerer = PingLog::Answerer;
 
 constexpr std::size_t accusations_max = 10'000;
-constexpr std::size_t name_bytes_max = 512;  // members have no longer names
+constexpr std::size_t name_bytes_max = 512;  // No member has a longer name.
 
-// Our questions name no address: the answer then goes to where they came from, which also works
-// behind address translation. Go needs the name if it has RequireNodeNames.
+// The source of our pings. It has no address, so the answer goes to where the packet came from,
+// which also works behind address translation. Go needs the name if it has RequireNodeNames.
 constexpr wire::Source doctor{.address = {}, .port = 0, .name = "memberlist-doctor"};
 
 Bytes encode_ping(std::uint32_t seq_no, std::string_view node, const wire::Source& answer_to = doctor) {
@@ -41,7 +41,9 @@ Bytes encode_indirect_ping(std::uint32_t seq_no, const SocketAddress& target, st
 
 // Adds an entry to the map of an encoded ping, under a key that no node knows and each skips.
 void append_padding(std::size_t bytes, Bytes& ping) {
-    constexpr std::size_t map_head_at = 1;  // after the type; a ping has at most 15 entries
+    // The map's header follows the type byte. Its low bits hold the number of entries, at most 15
+    // for a ping.
+    constexpr std::size_t map_head_at = 1;
     ++ping[map_head_at];
     msgpack::Writer writer(ping);
     writer.write(std::string_view("Padding"));
@@ -69,7 +71,8 @@ asio::awaitable<bool> MemberPinger::ping(std::string_view node, OnLate on_late) 
 }
 
 asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes) {
-    constexpr std::size_t longer_head = 2;  // of a text of more than 31 bytes
+    // The msgpack header of a string grows by two bytes once it is longer than 31 bytes.
+    constexpr std::size_t longer_head = 2;
     const std::uint32_t seq_no = ++last_seq_no_;
     const Bytes ping = encode_ping(seq_no, member_.name);
     Bytes padded = ping;
@@ -111,7 +114,8 @@ asio::awaitable<bool> MemberPinger::dials_back() {
     return ping(member_.name);
 }
 
-// Alertmanager keeps each connection whose handshake succeeded, even after we have closed it.
+// Tests whether an Alertmanager can dial us, and hangs up before the TLS handshake. Alertmanager
+// would keep a connection whose handshake has succeeded, even after we have closed it.
 asio::awaitable<bool> MemberPinger::accept_and_hang_up() {
     if (!socket_) co_return false;
     const auto acceptor = std::make_shared<asio::ip::tcp::acceptor>(

@@ -21,12 +21,12 @@ class MemberPinger {
 public:
     struct Settings {
         const frame::FrameConfig& frame;
-        Duration timeout;  ///< For all attempts together.
+        Duration timeout;  ///< The time for all attempts of one question together.
         std::set<Accusation>& accusations;
         transports::Route route = {};
     };
 
-    // Is called if the answer comes after the question has ended without one.
+    // Called if an answer arrives after its question has timed out.
     using OnLate = std::function<void()>;
 
     // What `settings` refers to, `io` and `member` must outlive the pinger.
@@ -37,17 +37,20 @@ public:
     // The address from which our packets leave. Absent if this host has no route to the member.
     std::optional<IpAddress> own_ip() const { return socket_ ? std::optional(own_.ip) : std::nullopt; }
     const PingLog& log() const { return log_; }
-    // Whether a node at the member's address answers to this name. Empty: to any name.
+    // Whether a node at the member's address answers a ping for the name `node`. With an empty
+    // name, any node answers.
     asio::awaitable<bool> ping(std::string_view node, OnLate on_late = {});
     // Whether the member answers a ping in a packet of this size, at least 256 bytes.
     asio::awaitable<bool> ping_with(std::size_t packet_bytes);
     // Whether the member gets an answer when it pings `target` for us.
     asio::awaitable<bool> reaches(const ObservedMember& target, OnLate on_late);
-    // Whether a packet from `sender` arrives at the member. The member is asked to ping us. With
-    // the number of that ping, `sender` is asked to answer it in our place. Absent if the ping does
-    // not arrive here, for example because of address translation.
+    // Whether a packet from `sender` arrives at the member. The member is asked to ping us. We then
+    // ping `sender` with the same sequence number and the member as the reply address, so that
+    // `sender` acknowledges in our place. Absent if the ping does not arrive here, for example
+    // because of address translation.
     asio::awaitable<std::optional<bool>> hears(MemberPinger& sender);
-    // Without UDP: whether the member dials us to answer a single packet.
+    // For transports without UDP: sends one packet, and returns whether the member connects to us
+    // to answer it.
     asio::awaitable<bool> dials_back();
 
 private:
@@ -70,8 +73,10 @@ private:
     std::uint32_t last_seq_no_ = 0;
     std::map<std::uint32_t, Question*> questions_;
     PingLog log_;
-    std::map<std::uint32_t, OnLate> on_late_;  // only of the few questions that have one
-    // What to do with the number of a ping to this name, which the member sends us.
+    // The callbacks for late answers, by sequence number. Only a few questions have one.
+    std::map<std::uint32_t, OnLate> on_late_;
+    // The pings that we have asked the member to send us, by the name that they are addressed to.
+    // Each callback gets the ping's sequence number.
     std::map<std::string, std::function<void(std::uint32_t seq_no)>, std::less<>> expected_pings_;
 };
 

@@ -32,57 +32,67 @@ using View = std::map<std::string, Listed, std::less<>>;
 
 // Whether a member kept up with our questions.
 enum class Pace : std::uint8_t {
-    steady,  ///< It answered in time, or never.
-    late,    ///< It answered after a timeout: that question, or the same one when we asked again.
-    stopped  ///< It answered at first, but not the last plain ping.
+    steady,  ///< The member answered in time, or never answered.
+    /// The member answered after a timeout: either the original question, or its repetition.
+    late,
+    stopped  ///< The member answered at first, but not the last plain ping.
 };
 
 // One of the addresses from the command line.
 struct ObservedTarget {
     std::string text;
     StreamAnswer answer = StreamAnswer::none;
-    std::string error = {};            ///< Why there was no proper answer.
-    bool is_resolved = true;           ///< Its host has an address.
-    bool lists_members = true;         ///< Its list has members that did not leave.
-    std::string other_transport = {};  ///< What it speaks instead, and what to do.
-    /// Where `answer` is from.
+    std::string error = {};     ///< Why there was no proper answer.
+    bool is_resolved = true;    ///< Whether the target's host name could be resolved.
+    bool lists_members = true;  ///< Whether the target lists any member that has not left.
+    /// If the target uses another transport: which one, and what the user should do.
+    std::string other_transport = {};
+    /// The address from which `answer` came.
     std::optional<SocketAddress> address = {};
-    /// Other addresses of its name that give no list and are not listed; see `error`.
+    /// Other addresses of the target's name that gave no list and belong to no listed member.
+    /// `error` has the reason.
     std::vector<std::string> failing_addresses = {};
     std::error_code failure = {};  ///< The code of `error`.
     Remedy remedy = Remedy::none;
 };
 
-// A name at an address, as the targets list it.
+// A member as the targets list it, by name and address, and what the doctor found out about it.
 struct ObservedMember {
     std::string name;
     SocketAddress address = {};
     NodeState state = NodeState::alive;
-    /// It answered a ping that carries its name. Without UDP, that ping goes over a stream.
+    /// Whether the member answered a ping for its name. Without UDP, that ping goes over a stream.
     bool answers_packets = false;
-    /// Without UDP: whether it dialed us to answer a packet. Absent if it was sent none.
+    /// For transports without UDP: whether the member dialed us to answer a packet. Absent if we
+    /// sent it none.
     std::optional<bool> dials_back = {};
     /// A node at this address answered, but only to a ping without a name.
     bool is_other_node = false;
     StreamAnswer stream = StreamAnswer::none;
     std::string stream_error = {};  ///< Why there was no proper answer over TCP.
-    /// Size of the largest ping that it answered; 0 if only the smallest get through.
+    /// The size of the largest padded ping that the member answered; 0 if only plain pings get
+    /// through.
     std::size_t packet_bytes = 0;
-    /// Its own list of members, at the beginning and at the end.
+    /// The member's own member list, at the beginning and at the end of the check.
     std::optional<View> first_view = {};
     std::optional<View> last_view = {};
-    /// Packets that its system dropped because its socket's buffer was full; absent if its agent
-    /// was not asked.
+    /// How many packets the member's host has dropped because the socket's buffer was full; absent
+    /// if its agent was not asked.
     std::optional<std::uint64_t> buffer_drops = {};
-    bool is_alertmanager = false;  ///< Its application state is that of an Alertmanager.
-    /// Its hash rings, at the beginning and at the end; empty unless it runs dskit.
+    /// Whether the member's application state is that of an Alertmanager.
+    bool is_alertmanager = false;
+    /// The member's hash rings, at the beginning and at the end of the check; empty unless it runs
+    /// dskit.
     transports::Rings first_rings = {};
     transports::Rings last_rings = {};
-    std::string rings_error = {};  ///< Why they cannot be read; only with dskit's transport.
+    /// Why the member's rings cannot be read. Set only with dskit's transport.
+    std::string rings_error = {};
     Pace pace = Pace::steady;
-    Duration slowest_answer = {};         ///< To a packet, even if it came after the timeout.
+    /// The longest time that the member took to answer a packet, including answers after the
+    /// timeout.
+    Duration slowest_answer = {};
     std::error_code stream_failure = {};  ///< The code of `stream_error`.
-    /// The address from which this host sends packets to it. Absent without UDP or a route.
+    /// The address from which this host sends packets to the member. Absent without UDP or a route.
     std::optional<IpAddress> asked_from = {};
 
     bool is_on_this_host() const { return asked_from == address.ip; }
@@ -94,12 +104,13 @@ struct ObservedPath {
     std::size_t from = 0;
     std::size_t to = 0;
     bool is_answered = false;  ///< `from` pinged `to` for us and got an answer.
-    /// If not: whether single packets pass in each direction. Absent if we cannot tell.
+    /// If `is_answered` is false: whether single packets pass in each direction. Absent if we
+    /// cannot tell.
     std::optional<bool> passes_forward = {};
     std::optional<bool> passes_back = {};
 };
 
-// A suspicion that a member passed on while we looked.
+// A suspicion or a report of death that the doctor heard in gossip: `from` accuses `node`.
 struct Accusation {
     std::string from;
     std::string node;
@@ -111,13 +122,14 @@ struct Accusation {
 struct Observations {
     std::vector<ObservedTarget> targets;
     std::size_t listed = 0;               ///< Members in the targets' lists that did not leave.
-    std::vector<ObservedMember> members;  ///< All of them, or a sample.
+    std::vector<ObservedMember> members;  ///< All listed members, or a sample of them.
     std::vector<ObservedPath> paths;
     std::set<Accusation> accusations;
     std::size_t packet_bytes = 0;  ///< Size of the largest packets that the cluster sends.
-    bool uses_udp = true;          ///< Otherwise, packets travel over TCP.
+    bool uses_udp = true;          ///< If false, the cluster's packets travel over TCP.
     std::int64_t time = 0;         ///< When the members were first asked, in Unix seconds.
-    /// In seconds. Rings do not tell theirs; this is that of Mimir's Helm chart.
+    /// The age in seconds at which a heartbeat in a ring is stale. Rings do not carry their own
+    /// timeout, so the default is that of Mimir's Helm chart.
     std::int64_t heartbeat_timeout = 600;
     Duration timeout = std::chrono::seconds(2);  ///< How long we waited for each answer.
 };

@@ -14,16 +14,21 @@ namespace memberlist::tools {
 
 namespace {
 
-constexpr std::size_t every_pair_up_to = 16;                  // members
-constexpr std::size_t helpers = 3;                            // asked about each member above that
-constexpr std::size_t answers_bytes_max = 128 * 1024 * 1024;  // of all members together
-constexpr std::size_t entries_max = 200'000;                  // in all lists together
+// With at most this many answering members, each is asked to ping every other.
+constexpr std::size_t every_pair_up_to = 16;
+// In a larger cluster, this many members are asked to ping each member.
+constexpr std::size_t helpers = 3;
+// No more lists are fetched once all of them together have this many bytes.
+constexpr std::size_t answers_bytes_max = 128 * 1024 * 1024;
+// No more lists are fetched once all of them together have about this many entries.
+constexpr std::size_t entries_max = 200'000;
 
 class Observer {
 public:
     explicit Observer(const ObserveOptions& options) : options_(options), frame_(options.frame) {
         seen_.uses_udp = !options.route.framing;
-        seen_.packet_bytes = seen_.uses_udp ? options.packet_bytes : 0;  // TCP carries any size
+        // TCP carries packets of any size, so there is no size to test.
+        seen_.packet_bytes = seen_.uses_udp ? options.packet_bytes : 0;
         seen_.timeout = options.timeout;
     }
 
@@ -90,7 +95,8 @@ private:
             if (unnamed == StreamAnswer::understood) {
                 // The first ping may have failed by chance.
                 named = co_await answer_to(member.address, member.name, options_.timeout);
-                // A node with another name hangs up. Silence may be a pause.
+                // A node with another name closes the connection. A timeout proves nothing, because
+                // the member may be paused.
                 member.is_other_node = !has_timed_out(named);
             }
         }
@@ -104,8 +110,9 @@ private:
         co_return reply.answer;
     }
 
-    // Members that answer come first, so that the others share their timeouts. Once the lists fill
-    // our memory, the remaining members get only a ping.
+    // Fetches each member's list. Members that answer pings come first, so that the silent ones are
+    // asked together and their timeouts overlap. Once the lists reach our memory limit, the
+    // remaining members get only a ping.
     void ask_for_lists() {
         constexpr std::size_t views_min = 3;
         std::vector<ObservedMember*> order;
@@ -143,7 +150,8 @@ private:
         note_rings_error(member, reply.rings_error);
     }
 
-    // With other transports, the state may be that of any application.
+    // Unreadable rings count only with dskit's transport; otherwise, the state may be any
+    // application's.
     void note_rings_error(ObservedMember& member, const std::string& error) const {
         if (options_.route.framing == transports::Framing::dskit && !error.empty())
             member.rings_error = error;
@@ -176,8 +184,8 @@ private:
         --running_tests_;
     }
 
-    // Whether it answered either the ping or the question for its list, and the other timed out.
-    // They were asked one after the other, so a pause may have hit just one.
+    // Whether the member answered only one of the ping and the request for its list, while the
+    // other timed out. The two were sent one after the other, so a pause may have hit just one.
     bool has_answered_only_once(const ObservedMember& member) const {
         if (member.answers_packets) return timed_out_streams_.contains(&member);
         return member.stream == StreamAnswer::understood && timed_out_pings_.contains(&member);
@@ -185,7 +193,8 @@ private:
 
     asio::awaitable<void> ask_again(ObservedMember& member) {
         constexpr std::chrono::seconds pause_max{6};
-        // With UDP, listen() notices a pause meanwhile. Without, we have to outwait it.
+        // With UDP, listen() notices a paused member meanwhile. Without UDP, the timeout must be
+        // long enough to outlast a pause.
         const Duration timeout = seen_.uses_udp ? options_.timeout : options_.timeout + pause_max;
         const StreamAnswer answer = co_await answer_to(member.address, member.name, timeout);
         if (answer != StreamAnswer::understood) co_return;
@@ -242,8 +251,8 @@ private:
         co_await timer.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
     }
 
-    // Answers to pings carry gossip, and with it suspicions. They also show that the member runs
-    // while a test waits for it in vain.
+    // Keeps pinging a member. Its answers carry gossip, and with it suspicions. They also show that
+    // the member is running while another test gets no answer from it.
     asio::awaitable<void> listen(std::size_t index, std::chrono::steady_clock::time_point end) {
         constexpr std::chrono::milliseconds pause{250};
         ObservedMember& member = seen_.members[index];
@@ -267,7 +276,8 @@ private:
         });
     }
 
-    // This comes last, so that a member that it stalls causes no other finding.
+    // Tests whether one member can dial us. This runs last, because the test may stall that member,
+    // which would cause other findings.
     void test_way_back(const std::vector<SocketAddress>& first_target) {
         ObservedMember* chosen = nullptr;
         for (ObservedMember& member : seen_.members) {
@@ -310,9 +320,12 @@ private:
     Observations seen_;
     asio::io_context io_;
     ListFetcher fetcher_{io_, options_};
-    std::vector<std::unique_ptr<MemberPinger>> pingers_;  // with UDP, one per member
-    std::set<const ObservedMember*> timed_out_pings_;     // only without UDP
-    std::set<const ObservedMember*> timed_out_streams_;   // neither a list nor an ack came over TCP
+    // One per member, in the order of `seen_.members`; empty without UDP.
+    std::vector<std::unique_ptr<MemberPinger>> pingers_;
+    // Members whose ping over a stream timed out. Used only without UDP.
+    std::set<const ObservedMember*> timed_out_pings_;
+    // Members that sent neither their list nor an ack over TCP in time.
+    std::set<const ObservedMember*> timed_out_streams_;
     std::size_t running_tests_ = 0;
 };
 
@@ -326,7 +339,8 @@ std::vector<ObservedMember> choose_sample(std::vector<ObservedMember> members, s
     });
     const auto troubled = static_cast<std::size_t>(healthy - members.begin());
     const auto surplus = static_cast<std::ptrdiff_t>(troubled - std::min(troubled, most / 2));
-    // If there are too few others, troubled ones fill the rest.
+    // Move surplus suspected and dead members to the end. They stay in the sample only if there are
+    // too few alive ones.
     std::rotate(healthy - surplus, healthy, members.end());
     members.resize(most);
     return members;

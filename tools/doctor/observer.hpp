@@ -21,13 +21,16 @@ struct ObserveOptions {
     std::vector<std::string> targets;  ///< HOST[:PORT]
     frame::FrameConfig frame;
     transports::Route route;
-    /// A larger cluster is sampled. At most 400: each takes two of the 1024 descriptors that most
-    /// systems allow.
+    /// How many members to ask; a larger cluster is sampled. At most 400, because each member takes
+    /// two of the 1024 descriptors that most systems allow.
     std::size_t members_max = 50;
-    Duration timeout = std::chrono::seconds(2);  ///< For each answer.
-    Duration watch = std::chrono::seconds(3);    ///< At least so long passes between two looks.
-    std::size_t packet_bytes = 1400;             ///< The cluster's packet size, at least 512.
-    bool tests_way_back = false;                 ///< Without UDP: one member gets one packet.
+    Duration timeout = std::chrono::seconds(2);  ///< How long to wait for each answer.
+    /// The minimum time between fetching the members' lists at the beginning and at the end.
+    Duration watch = std::chrono::seconds(3);
+    std::size_t packet_bytes = 1400;  ///< The cluster's packet size, at least 512.
+    /// For transports without UDP: whether to send one member a packet, to test whether it can dial
+    /// us.
+    bool tests_way_back = false;
 };
 
 Observations observe(const ObserveOptions& options);

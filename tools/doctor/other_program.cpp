@@ -24,12 +24,12 @@ constexpr std::string_view greeting =
 
 std::string program_behind(std::string_view answer) {
     if (answer.empty()) return {};
-    // A node's error comes in one of these.
+    // A memberlist node answers with an error message, which may be compressed or encrypted.
     using Type = wire::MessageType;
     const auto type = static_cast<Type>(answer.front());
     if (type == Type::error || type == Type::compress || type == Type::encrypt) return {};
     const auto has = [&](std::string_view word) { return answer.find(word) != std::string_view::npos; };
-    // Some servers answer an invalid request line with a page and no head.
+    // Some servers answer an invalid request line with a page and no headers.
     if (answer.starts_with("HTTP/") || answer.starts_with("<!DOCTYPE")) return "it is an HTTP server";
     if (has("\xa3Seq") && has("\245Error")) return "it is the RPC port of a Serf agent";
     return "it speaks another protocol";
@@ -48,7 +48,8 @@ asio::awaitable<std::string> recognize_other_program(asio::io_context& io,
     auto token = asio::redirect_error(asio::use_awaitable, error);
     co_await asio::async_connect(*socket, endpoints, token);
     if (error) co_return std::string();
-    // If this fails, the server may have sent a banner before it closed the connection.
+    // Read even if this write fails: the server may have sent a banner before it closed the
+    // connection.
     co_await asio::async_write(*socket, asio::buffer(greeting), token);
     std::array<char, 256> answer{};
     const std::size_t size = co_await socket->async_read_some(asio::buffer(answer), token);

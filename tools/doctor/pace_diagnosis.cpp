@@ -27,7 +27,8 @@ bool has_failed_path(const Observations& seen, std::size_t member) {
     });
 }
 
-// The tests that met silence, and have no result because of this member's pace.
+// Returns the names of the tests that got no answer, and are inconclusive because this member is
+// slow.
 std::vector<std::string> tests_without_result(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
     std::vector<std::string> tests;
@@ -76,10 +77,10 @@ std::string doubt_about_paths(const Observations& seen, const std::vector<std::s
 void diagnose_pace(const Observations& seen, std::vector<Finding>& findings) {
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
-        // What answers there is not this member, and has a finding of its own.
+        // Another node answers at this member's address, which gets a finding of its own.
         if (member.is_other_node) continue;
         const std::vector<std::string> untested = tests_without_result(seen, i);
-        // A member that has passed all tests may stop, as it does when it leaves.
+        // Do not report a member that stopped after passing all tests; it may just have left.
         if (member.pace != Pace::late && untested.empty()) continue;
         std::string problem = shown(member) + " " + symptom_of(member);
         if (!untested.empty()) problem += ", so the doctor could not test " + shown(untested);

@@ -9,7 +9,8 @@ void PingLog::on_sent(std::uint32_t seq_no, Answerer answerer, Time now) {
     Question& question = questions_[seq_no];
     question.answerer = answerer;
     question.attempts.push_back(now);
-    if (questions_.size() > questions_max) questions_.erase(questions_.begin());  // the oldest
+    // The lowest sequence number is that of the oldest question.
+    if (questions_.size() > questions_max) questions_.erase(questions_.begin());
 }
 
 void PingLog::on_timeout(std::uint32_t seq_no) {

@@ -17,9 +17,10 @@ class PingLog {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    // Whom the answer to a question waits for.
+    // Which nodes must act before a question is answered.
     enum class Answerer : std::uint8_t {
-        member,           ///< The member alone, so a delay is its own, or that of the way to it.
+        /// Only the member, so a delay is caused by the member or by the network path to it.
+        member,
         member_and_other  ///< Another node, too, so a delay says nothing about the member.
     };
 
@@ -32,7 +33,8 @@ public:
 
     // Whether the member has answered a question after its timeout.
     bool has_late_answer() const { return has_late_answer_; }
-    // The member has taken at least so long for one answer. Time lost with a packet does not count.
+    // A lower bound for the member's slowest answer. Time spent waiting for a lost packet does not
+    // count.
     Duration slowest_answer() const { return slowest_answer_; }
 
 private:
@@ -43,7 +45,8 @@ private:
         bool has_timed_out = false;
     };
 
-    std::map<std::uint32_t, Question> questions_;  // those with more attempts than answers
+    // The questions that have more attempts than answers, by sequence number.
+    std::map<std::uint32_t, Question> questions_;
     bool has_late_answer_ = false;
     Duration slowest_answer_{};
 };

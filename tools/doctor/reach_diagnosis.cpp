@@ -21,7 +21,8 @@ Finding about(const ObservedMember& member, Severity severity, std::string_view 
             .advice = std::move(advice)};
 }
 
-// One answer to one member does not show that the cluster is well.
+// Says whether the cluster is affected by a member that does not answer us. That it answers one
+// other member is not enough to call the cluster healthy.
 std::string effect_on_cluster(const ObservedMember& member, const Witnesses& witnesses) {
     if (!witnesses.unanswered.empty())
         return "The cluster may be affected, because " + shown(witnesses.unanswered) +
@@ -76,7 +77,7 @@ Finding about_address(const Observations& seen, const ObservedMember& member, Ca
     return about(member, Severity::error, "unreachable", "advertises " + flaw, std::move(advice));
 }
 
-// It answers pings, but not over TCP.
+// The finding for a member that answers pings, but not over TCP.
 Finding about_streams(const Observations& seen, const ObservedMember& member) {
     const std::string consequence =
         "Until then, nodes cannot join through the member or compare their lists with it.";
@@ -90,7 +91,7 @@ Finding about_streams(const Observations& seen, const ObservedMember& member) {
                  "Look at the member's log and CPU usage, and at any firewalls in between. " + consequence);
 }
 
-// It answers over TCP, but no pings.
+// The finding for a member that answers over TCP, but not our pings.
 Finding about_packets(const Observations& seen, const ObservedMember& member) {
     std::string advice =
         "Allow UDP to and from port " + std::to_string(member.address.port) +
@@ -101,7 +102,7 @@ Finding about_packets(const Observations& seen, const ObservedMember& member) {
                  std::move(advice));
 }
 
-// It answers nothing.
+// The finding for a member that answers nothing.
 Finding about_silence(const ObservedMember& member) {
     if (member.stream == StreamAnswer::silent) {
         return about(member, Severity::error, "stuck", "accepts TCP connections, but never answers",
@@ -149,7 +150,8 @@ Finding about_other_node(const Observations& seen, const ObservedMember& member)
     return finding;
 }
 
-// Several abandoned names at one address share a finding. Returns these addresses.
+// Adds one finding for each address at which several former names are listed, and returns these
+// addresses.
 std::set<SocketAddress> diagnose_restarts(const Observations& seen, std::vector<Finding>& findings) {
     std::map<SocketAddress, std::vector<std::string>> former_names;
     for (const ObservedMember& member : seen.members) {
@@ -172,7 +174,8 @@ std::set<SocketAddress> diagnose_restarts(const Observations& seen, std::vector<
     return addresses;
 }
 
-// Whether no member answers over UDP, but several do over TCP. Then the fault is not theirs.
+// Whether no member answers over UDP, but several do over TCP. The cause is then probably a shared
+// firewall, not each member.
 bool is_udp_blocked_for_all(const Observations& seen) {
     const auto answers_packets = [](const ObservedMember& member) { return member.answers_packets; };
     const auto answers_streams = [](const ObservedMember& member) {
@@ -244,7 +247,8 @@ Finding about_member(const Observations& seen, std::size_t index) {
         "allow UDP and TCP to its port in all firewalls.");
 }
 
-// The other members that list this one as alive at the end; none if one of them doubts that.
+// Returns the other members that list `member` as alive at the end of the check, or none if any of
+// them lists it in another state.
 std::vector<std::string> listed_alive_by(const Observations& seen, const ObservedMember& member) {
     std::vector<std::string> names;
     for (const ObservedMember& viewer : seen.members) {
@@ -269,12 +273,14 @@ Finding about_member_without_udp(const Observations& seen, std::size_t index) {
                      "answers on our connections, but makes none to us for its packets",
                      "Run the doctor where members can dial it on any port, and with a certificate that they "
                      "accept. If theirs are valid only for servers, add --tls-verify-clients false.");
-    // Scripts know a member that gives its list but no ack by this kind, however it was pinged.
+    // A member that gives its list but no ack also gets the kind "no-way-back", because scripts
+    // rely on that kind, however the member was pinged.
     if (member.stream == StreamAnswer::understood && !member.is_other_node)
         return about(member, Severity::warning, "no-way-back",
                      "answers on our connections, but not our pings",
                      "Look at the member's log and CPU usage, and at any proxies in between.");
-    // We cannot ask others to ping it, but their lists show what their own probes have found.
+    // Without UDP, we cannot ask other members to ping this one, but their lists show what their
+    // own probes have found.
     const auto viewers = listed_alive_by(seen, member);
     if (member.stream == StreamAnswer::none && member.state == NodeState::alive && !member.answers_packets &&
         !viewers.empty())
@@ -296,7 +302,8 @@ Finding about_member_without_udp(const Observations& seen, std::size_t index) {
 
 // Packets that get lost between members, by their positions in Observations::members.
 struct LostPackets {
-    std::map<std::size_t, std::vector<std::string>> one_way;  // by receiver: the senders
+    // Maps each receiver to the senders whose packets do not reach it.
+    std::map<std::size_t, std::vector<std::string>> one_way;
     std::map<std::size_t, std::vector<std::string>> no_way;
     std::map<std::size_t, std::vector<std::string>> unclear;
 };
@@ -358,9 +365,10 @@ void diagnose_paths(const Observations& seen, std::vector<Finding>& findings) {
             "Check the firewalls and the routes between their hosts, in both directions.");
 }
 
-// A target has answered, but none of its members does at the address that it advertises, as with a
-// forwarded port. Or only the targets do, and the others are silent, as behind a firewall. Where
-// members can ping each other for us, the paths tell more.
+// Returns the alive members that only this host seems unable to reach, in two cases. Either a
+// target has answered, but no member does at its advertised address, as with a forwarded port. Or
+// only the targets answer, and the others are silent, as behind a firewall. Returns none if members
+// could ping each other for us, because those results tell more.
 std::vector<std::string> hidden_from_here(const Observations& seen) {
     std::vector<std::string> hidden;
     bool reaches_target = false;
@@ -410,7 +418,7 @@ void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
         const ObservedMember& member = seen.members[i];
         if (member.stream == StreamAnswer::too_large) continue;
         if (member.is_other_node && restarting.contains(member.address)) continue;
-        // The finding `slow` tells of a silence that the member's pace explains.
+        // If the member's slowness explains a silent stream, the finding `slow` reports it instead.
         const bool is_stream_fine =
             member.stream == StreamAnswer::understood || pace_explains_stream(seen, member);
         const bool answers_us = is_stream_fine && (member.answers_packets || is_udp_blocked);

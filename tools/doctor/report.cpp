@@ -21,12 +21,12 @@ std::size_t count(const std::vector<Finding>& findings, Severity severity) {
                       [&](const Finding& finding) { return finding.severity == severity; }));
 }
 
-// Whether one piece of advice is enough for both.
+// Whether two findings can share one piece of advice in the report.
 bool belong_together(const Finding& a, const Finding& b) {
     return a.severity == b.severity && a.kind == b.kind && a.advice == b.advice;
 }
 
-// Adds lines of up to 100 columns that begin with this label, or below it.
+// Adds `text`, wrapped to 100 columns. The first line begins with `label`; the others are indented.
 void add_paragraph(std::string label, const std::string& text, std::vector<std::string>& lines) {
     constexpr std::size_t indent = 9;  // the longest label, a colon and a space
     constexpr std::size_t width = 100;
@@ -42,7 +42,7 @@ void add_paragraph(std::string label, const std::string& text, std::vector<std::
     }
 }
 
-// "1 error", "2 errors"
+// Formats a count with its noun, such as "1 error" or "2 errors".
 std::string counted(std::size_t number, std::string_view noun) {
     return std::to_string(number) + " " + std::string(noun) + (number == 1 ? "" : "s");
 }
@@ -50,7 +50,8 @@ std::string counted(std::size_t number, std::string_view noun) {
 }  // namespace
 
 std::vector<std::string> report_lines(const Observations& seen, const std::vector<Finding>& findings) {
-    constexpr std::size_t alike_max = 8;  // of a group
+    // How many findings with the same advice are shown before the rest are only counted.
+    constexpr std::size_t alike_max = 8;
     std::vector<std::string> lines;
     for (auto group = findings.begin(); group != findings.end();) {
         const auto end = std::find_if_not(

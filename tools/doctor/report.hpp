@@ -10,7 +10,7 @@ namespace memberlist::tools {
 // each other and have the same advice share it, and of more than nine only eight are shown.
 std::vector<std::string> report_lines(const Observations& seen, const std::vector<Finding>& findings);
 
-// Returns one JSON object with the same content.
+// Returns one JSON object with all findings, and the counts of members, errors and warnings.
 std::string report_json(const Observations& seen, const std::vector<Finding>& findings);
 
 }  // namespace memberlist::tools

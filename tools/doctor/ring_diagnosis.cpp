@@ -8,7 +8,8 @@ namespace {
 
 using transports::RingInstance;
 using Names = std::vector<std::string>;
-using NewestInstances = std::map<std::string, const RingInstance*>;  // by id
+// The newest record of each instance, by the instance's id.
+using NewestInstances = std::map<std::string, const RingInstance*>;
 
 // By ring, the newest record of each instance that any member had at the beginning.
 std::map<std::string, NewestInstances> newest_instances(const Observations& seen) {
@@ -31,8 +32,8 @@ bool is_only_local(const IpAddress& ip) {
     return ip.is_unspecified() || ip.to_string().starts_with("127.") || ip.to_string() == "::1";
 }
 
-// The addresses and names of the live members. A member is named after its host, with a random
-// suffix, and so is an instance, without one.
+// The addresses and names of the live members, for matching them to ring instances. dskit names a
+// member after its host plus a random suffix, and an instance after its host alone.
 class Hosts {
 public:
     explicit Hosts(const Observations& seen) {
@@ -43,7 +44,8 @@ public:
         }
     }
 
-    // An address with a host name tells nothing.
+    // Whether a live member has the instance's name or IP address. Also true if the instance's
+    // address has a host name, because we cannot tell then.
     bool stand_behind(std::string_view id, const RingInstance& instance) const {
         const auto address = SocketAddress::parse(instance.address);
         return by_name_.contains(id) || !address || ips_.contains(address->ip);
@@ -67,7 +69,8 @@ private:
     std::map<std::string_view, IpAddress> by_name_;
 };
 
-// Whether dskit runs on several hosts, as far as we have asked. Guests have no rings.
+// Whether the members that we asked run dskit on several hosts. Members without rings, such as our
+// agent, do not count.
 bool has_rings_on_several_hosts(const Observations& seen) {
     std::set<IpAddress> ips;
     for (const ObservedMember& member : seen.members) {
@@ -153,7 +156,8 @@ public:
                 advice);
     }
 
-    // A ring does not say since when an instance has its state, only when it was registered.
+    // Reports instances that stay in a state other than active. A ring does not record when a state
+    // began, so recently registered instances are skipped instead.
     void find_passing_states() {
         constexpr std::int64_t starting_seconds = 45;
         const Names ids = select([&](const std::string& id, const RingInstance& instance) {
@@ -178,7 +182,8 @@ private:
         return instance.heartbeat_age(seen_.time) > seen_.heartbeat_timeout;
     }
 
-    // The latest heartbeat comes first, so that old entries do not hide a recent failure.
+    // Returns the ids of the instances that pass `test` and have not left. The latest heartbeat
+    // comes first, so that old entries do not hide a recent failure.
     template <class Test>
     Names select(const Test& test) const {
         Names ids;
@@ -218,7 +223,9 @@ private:
         return entry == ring->second.end() ? nullptr : &entry->second;
     }
 
-    // An instance that has left is the same as none. The latest heartbeat may still be on its way.
+    // Whether a member's record `own` agrees with the newest record of an instance. A missing
+    // record equals one that has left. A somewhat older heartbeat is tolerated, because the latest
+    // may still be on its way.
     bool agrees(const RingInstance* own, const RingInstance& newest) const {
         const bool has_left = newest.state == RingInstance::left;
         if (own == nullptr) return has_left;
@@ -227,7 +234,9 @@ private:
         return own->state == newest.state && (has_left || (own->token_sum == newest.token_sum && !lags));
     }
 
-    // Members without rings are guests, and one that has caught up by the end was only late.
+    // Returns the members whose record of the instance differs from the newest, both at the
+    // beginning and at the end. Members without rings do not run dskit, and one that has caught up
+    // by the end was only late.
     Names members_that_differ(const std::string& id, const RingInstance& newest) const {
         Names differing;
         bool is_still_so = false;
@@ -254,7 +263,8 @@ bool lists_only_itself(const ObservedMember& member) {
            });
 }
 
-// A single node is no fault, unless its rings show that it has had company.
+// Reports a node that lists only itself. That is a fault only if its rings show that it has had
+// peers.
 void diagnose_lone_member(const Observations& seen, const Hosts& hosts,
                           const std::map<std::string, NewestInstances>& rings,
                           std::vector<Finding>& findings) {
@@ -264,7 +274,8 @@ void diagnose_lone_member(const Observations& seen, const Hosts& hosts,
     const auto is_elsewhere = [&](const NewestInstances::value_type& entry) {
         const RingInstance& instance = *entry.second;
         if (instance.state == RingInstance::left || hosts.ip_of(entry.first)) return false;
-        // A host name as the address tells nothing, but an instance of its own would be fresh.
+        // An address with a host name does not show where the instance runs. But an instance in the
+        // lone member's own process would have a fresh heartbeat.
         return !hosts.stand_behind(entry.first, instance) ||
                instance.heartbeat_age(seen.time) > seen.heartbeat_timeout;
     };
@@ -281,7 +292,8 @@ void diagnose_lone_member(const Observations& seen, const Hosts& hosts,
                    "dskit does so by itself."});
 }
 
-// A partition counts only if no member knows better, at either time.
+// Reports active partitions without an owner. A partition counts only if no member shows it as
+// owned or as not active, at the beginning or at the end.
 void diagnose_partitions(const Observations& seen, std::vector<Finding>& findings) {
     std::map<std::string, std::map<std::int32_t, bool>> is_sound;
     for (const ObservedMember& member : seen.members) {
@@ -336,7 +348,7 @@ void diagnose_rings(const Observations& seen, std::vector<Finding>& findings) {
     if (rings.empty()) return;
     const Hosts hosts(seen);
     diagnose_lone_member(seen, hosts, rings, findings);
-    // The rings of a split cluster differ, too.
+    // The rings of a split cluster differ, too, so do not report that in addition to the split.
     const bool is_split = std::ranges::count(findings, "views-differ", &Finding::kind) > 1;
     for (const auto& [ring, newest] : rings) {
         RingDiagnosis diagnosis(seen, hosts, ring, newest, findings);

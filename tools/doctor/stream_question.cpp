@@ -10,10 +10,11 @@ namespace memberlist::tools {
 
 namespace {
 
-// Takes the answer, or returns false if it is not an answer to our question.
+// Stores the answer in `reply`, or returns false if it is not an answer to our question.
 using TakeAnswer = bool (*)(const wire::StreamMessage& answer, StreamReply& reply);
 
-// The exchange may outlive the question by a moment, so both share this.
+// State shared by the waiting coroutine and the exchange's handlers, which may outlive the
+// coroutine by a moment.
 struct Pending {
     explicit Pending(asio::io_context& io) : done(io, asio::steady_timer::time_point::max()) {}
 
@@ -40,7 +41,8 @@ std::optional<Listed> listed(const wire::PushNodeState& node) {
 }
 
 bool take_members(const wire::StreamMessage& answer, StreamReply& reply) {
-    constexpr std::size_t field_bytes = 100;  // keys, numbers and addresses
+    // An estimate of each member's bytes for field names, numbers and its address.
+    constexpr std::size_t field_bytes = 100;
     const auto* const state = std::get_if<wire::PushPull>(&answer);
     if (state == nullptr) return false;
     reply.view.emplace();

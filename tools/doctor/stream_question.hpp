@@ -15,9 +15,10 @@ struct StreamReply {
     std::optional<View> view;      ///< The node's list of members.
     std::size_t view_bytes = 0;    ///< About the size of that list on the wire.
     bool is_alertmanager = false;  ///< The list came with an Alertmanager's state.
-    transports::Rings rings;       ///< Or with these.
+    transports::Rings rings;       ///< The dskit hash rings that came with the list, if any.
     std::string rings_error;       ///< Why the state cannot be read as rings.
-    bool answers_ping = false;     ///< It gave no list in time, but then answered a ping over TCP.
+    /// Whether the node gave no list in time, but then answered a ping over TCP.
+    bool answers_ping = false;
 };
 
 // Sends a push/pull without members, to which the node answers with its own list.

@@ -50,7 +50,8 @@ private:
             places_.push_back({survey_.targets.size() - 1, address});
     }
 
-    // The target keeps the most telling reply of its addresses.
+    // Records the reply from one address. If a target has several addresses, it keeps the most
+    // informative reply.
     void take(std::size_t number, StreamReply& reply) {
         Place& place = places_[number];
         place.error = reply.error;
@@ -74,7 +75,9 @@ private:
         }
     }
 
-    // Members get findings of their own, and a host may have an address of the other family.
+    // Notes an address that failed, although another address of the same target answered. Skips
+    // listed members, which get findings of their own, and addresses of the other IP family, which
+    // may belong to the same host.
     void note_if_astray(const Place& place) {
         ObservedTarget& target = survey_.targets[place.target];
         if (place.error.empty() || !has_answered(target) || !target.address ||

@@ -1,5 +1,6 @@
-// Asks the targets on the doctor's command line whom they list. Each address of a name is asked,
-// unless another lists it as a live member.
+// Asks the targets on the doctor's command line for their member lists. Each address of a target's
+// name is asked, unless the target has already answered and that address is listed as a live
+// member.
 #pragma once
 
 #include "doctor/list_fetcher.hpp"
@@ -8,7 +9,8 @@ namespace memberlist::tools {
 
 struct TargetSurvey {
     std::vector<ObservedTarget> targets;
-    std::vector<ObservedMember> listed;  ///< Without those that have left.
+    /// The members that the targets list, except those that have left.
+    std::vector<ObservedMember> listed;
     std::vector<SocketAddress> first_addresses;
 };
 

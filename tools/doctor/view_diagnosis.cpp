@@ -13,16 +13,19 @@ namespace memberlist::tools {
 
 namespace {
 
-// Nodes of this library believe no accusation above this incarnation.
+// Nodes of this library ignore accusations with an incarnation above this value.
 constexpr std::uint32_t incarnation_high = 0xffff'0000U;
-// A member that refutes one accusation while we look is no news.
+// How far an incarnation may rise during the check without a finding. Refuting one accusation is
+// normal.
 constexpr std::uint32_t rise_tolerated = 1;
 
 // What is said about one name by all members whose lists we have.
 struct Opinions {
-    std::vector<const ObservedMember*> seen_by;  // as alive or suspect, at both times
+    // The members that list the name as alive or suspect, both at the beginning and at the end.
+    std::vector<const ObservedMember*> seen_by;
     std::vector<const ObservedMember*> missed_by;
-    std::map<SocketAddress, std::vector<std::string>> addresses;  // of live entries: who lists them
+    // Maps each address at which the name is listed as live to the members that list it there.
+    std::map<SocketAddress, std::vector<std::string>> addresses;
 };
 
 const Listed* find(const View& view, std::string_view name) {
@@ -63,8 +66,8 @@ std::optional<bool> answers(const Observations& seen, const std::string& name) {
     return result;
 }
 
-// Whether the name is listed only where a node answers to another one. Members notice that one
-// after the other, so their lists differ although the network works.
+// Whether the name is listed only at an address where a node now answers to another name. Members
+// notice such a change at different times, so their lists differ although the network works.
 bool is_former_name(const Observations& seen, const std::string& name, const Opinions& opinion) {
     if (opinion.addresses.size() != 1) return false;
     return std::ranges::any_of(seen.members, [&](const ObservedMember& member) {
@@ -81,7 +84,7 @@ std::string advice_to_use_serf(const std::vector<std::string>& plain) {
     return "The others seem to run Serf or Consul, so let " + shown(plain) + " " + serf_advice + ".";
 }
 
-// Those of these members that cannot join the others, because they do not run Serf.
+// Returns the members among `concerned` that cannot join the others, because they do not run Serf.
 std::vector<std::string> lacking_serf(const Observations& seen, const std::vector<std::string>& concerned) {
     std::map<std::string, ProtocolVersions> versions;
     for (const ObservedMember& member : seen.members) {
@@ -97,7 +100,8 @@ std::vector<std::string> lacking_serf(const Observations& seen, const std::vecto
     return names;
 }
 
-// The address of one of these members, if the cluster also lists a former name there.
+// Returns the address of a member in `concerned` at which the cluster also lists a former name, as
+// after a restart under a new name.
 std::optional<SocketAddress> place_of_restart(const Observations& seen,
                                               const std::vector<std::string>& concerned) {
     std::set<SocketAddress> reused;
@@ -129,7 +133,7 @@ bool are_connected(const Observations& seen, const std::vector<std::string>& bli
 std::string advice_on_differences(const Observations& seen, const std::vector<std::string>& concerned,
                                   bool packets_pass) {
     if (const auto plain = lacking_serf(seen, concerned); !plain.empty()) return advice_to_use_serf(plain);
-    // A slow member is taken for failed, and takes others for failed.
+    // A slow member is declared failed by others, and wrongly declares others failed.
     std::vector<std::string> slow;
     for (const ObservedMember& member : seen.members) {
         if (member.pace == Pace::late && std::ranges::count(concerned, member.name) > 0)
@@ -138,7 +142,8 @@ std::string advice_on_differences(const Observations& seen, const std::vector<st
     std::ranges::sort(slow);
     if (!slow.empty())
         return "First find out why " + shown(slow) + " " + verb("answer", slow.size()) + " late.";
-    // Gossip is sent a limited number of times, to random names. Former names can use them all up.
+    // Each piece of gossip is sent a limited number of times, to random members. A restarted node's
+    // former names can use up all these transmissions.
     if (const auto address = place_of_restart(seen, concerned))
         return "The node at " + address->to_string() +
                " has restarted under a new name, and gossip to its old names is wasted. The next push/pull "
@@ -155,17 +160,19 @@ std::string advice_on_differences(const Observations& seen, const std::vector<st
 // Members with the same gaps in their lists share a finding, so a split cluster gives one per part.
 void diagnose_differences(const Observations& seen, const std::map<std::string, Opinions>& opinions,
                           std::vector<Finding>& findings) {
-    std::map<std::string, std::vector<std::string>> missing;  // by viewer
+    // Maps each member to the live names that its list lacks.
+    std::map<std::string, std::vector<std::string>> missing;
     std::set<std::string> answering;
     for (const auto& [name, opinion] : opinions) {
         if (opinion.seen_by.empty() || opinion.missed_by.empty()) continue;
         if (is_former_name(seen, name, opinion)) continue;
         const auto answer = answers(seen, name);
-        if (answer == false) continue;  // a finding of its own
+        if (answer == false) continue;  // A member that does not answer gets a finding of its own.
         if (answer == true) answering.insert(name);
         for (const ObservedMember* viewer : opinion.missed_by) missing[viewer->name].push_back(name);
     }
-    std::map<std::vector<std::string>, std::vector<std::string>> viewers;  // by what they miss
+    // Groups the members by the names that their lists lack.
+    std::map<std::vector<std::string>, std::vector<std::string>> viewers;
     for (const auto& [viewer, names] : missing) viewers[names].push_back(viewer);
     for (const auto& [names, blind] : viewers) {
         const bool is_certain = std::any_of(names.begin(), names.end(),
@@ -194,7 +201,8 @@ std::vector<std::string> places_of(const Observations& seen, const std::string& 
     return places;
 }
 
-// "10.0.0.2:7946 according to a, and 10.0.0.3:7946 according to b"
+// Formats the addresses of a name, such as "10.0.0.2:7946 according to a, and 10.0.0.3:7946
+// according to b".
 std::string places_listed(const Opinions& opinion) {
     constexpr std::size_t places_max = 4;
     std::string places;
@@ -299,8 +307,8 @@ std::map<VersionKey, VersionGroup> group_by_version(const Observations& seen) {
     return groups;
 }
 
-// "protocol 2 (supported: 1 to 5)". Leaves out the protocol, or the application, if all members
-// have the same versions of it.
+// Formats versions, such as "protocol 2 (supported: 1 to 5)". Leaves out the protocol, or the
+// application, if all members have the same versions of it.
 std::string versions_text(const ProtocolVersions& versions,
                           const std::map<VersionKey, VersionGroup>& groups) {
     const auto part = [](const char* what, int speaks, int least, int most) {
@@ -325,7 +333,7 @@ std::string versions_text(const ProtocolVersions& versions,
     return text;
 }
 
-// Whether all of them understand what each of them speaks.
+// Whether the versions that each group speaks are within the range that all groups support.
 bool understand_each_other(const std::map<VersionKey, VersionGroup>& groups) {
     ProtocolVersions common{.protocol_min = 0, .protocol_max = 255, .delegate_min = 0, .delegate_max = 255};
     for (const auto& [key, group] : groups) {

@@ -6,7 +6,8 @@
 namespace memberlist::tools {
 
 // Appends findings about different lists of members, names at two addresses, odd incarnations and
-// mixed versions. What changed while we looked counts as news under way, not as a difference.
+// mixed versions. An entry that changed during the check counts as gossip that is still spreading,
+// not as a difference.
 void diagnose_views(const Observations& seen, std::vector<Finding>& findings);
 
 }  // namespace memberlist::tools
