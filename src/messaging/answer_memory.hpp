@@ -1,5 +1,6 @@
-// AnswerMemory: the requests that are over but may come again, each with its answer if that may
-// have been lost. Bounded in time and bytes. Not thread-safe.
+// AnswerMemory: remembers requests that have ended but whose callers may repeat them, so that none
+// is handled twice. An entry keeps the answer too, if the answer may have been lost. Bounded in
+// time and bytes. Not thread-safe.
 //
 // An entry belongs to the current period, then to the earlier one, and is then forgotten. Each
 // entry is always in `order_` and counted in `bytes_`. After a failed allocation, `order_` may also
@@ -23,9 +24,10 @@ public:
     struct Entry {
         TimePoint time;
         std::string sender;
-        Bytes answer;  // empty unless it may have been lost in a packet
+        // Empty, unless the answer may have travelled in a packet, which can be lost.
+        Bytes answer;
         Traffic traffic = Traffic::application;
-        MessageId message_id = 0;  // of its answer, if that was queued
+        MessageId message_id = 0;  // the id of the answer in the outbox, if the answer was queued
     };
 
     explicit AnswerMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
@@ -35,7 +37,7 @@ public:
 
     void add(RequestId id, Entry entry);
     bool contains(RequestId id) const { return entries_.contains(id); }
-    // Moves the answer out. The request must be remembered, and stays so.
+    // Moves the answer out of the request's entry. The entry must exist, and is not removed.
     Bytes take_answer(RequestId id);
     bool may_have_forgotten(TimePoint first_sent) const { return first_sent <= forgotten_until_; }
     void visit_since(TimePoint time, FunctionRef<void(RequestId, const Entry&)> visit) const;
@@ -60,7 +62,8 @@ private:
     std::size_t bytes_ = 0;
     std::size_t of_earlier_period_ = 0;
     TimePoint period_end_{};
-    TimePoint forgotten_until_{};  // every request that arrived later is known
+    // Every request that arrived after this time is still remembered.
+    TimePoint forgotten_until_{};
 };
 
 }  // namespace memberlist::messaging

@@ -58,11 +58,13 @@ void Broadcasts::take(std::size_t overhead, std::size_t limit, std::uint32_t tra
 }
 
 void Broadcasts::warn_if_behind(TimePoint now) {
-    // With the time to spread, a broadcast that has waited this long takes about ten seconds.
+    // A broadcast that has waited this long in the queue reaches all members about ten seconds
+    // after it was queued, since it also needs time to spread.
     constexpr std::chrono::seconds late{8};
     last_step_ = now;
     if (!needs_gossip_rounds()) return;
-    // Broadcasts that wait for a first member say nothing about capacity.
+    // While this node is alone, broadcasts wait for a first member. That wait is no sign that
+    // gossip is overloaded, so we do not warn.
     if (context_.host.member_count() <= 1) silent_until_ = now + late;
     if (now < silent_until_) return;
     const TopicQueue& queue = gossip_.queue();

@@ -1,4 +1,4 @@
-// Broadcasts: sends ours, and decides which of those that arrive are delivered.
+// Broadcasts: sends this node's broadcasts, and decides which received broadcasts are delivered.
 //
 // A broadcast of ours waits in a backlog, oldest first, and is then under way until it leaves the
 // gossip queue. Only a few packets of ours at a time are "owed", which means that they lack their
@@ -23,7 +23,8 @@ public:
     static constexpr std::uint64_t numbers_under_way = 1'000;
     static constexpr std::size_t owed_packets = 3;
 
-    // `context` and `outbox` outlive this object. `message_bytes_max`: see TopicBroadcasts.
+    // `context` and `outbox` must outlive this object. `message_bytes_max` is the size of the
+    // largest message that fits a gossip packet.
     Broadcasts(Context& context, Outbox& outbox, std::size_t message_bytes_max)
         : context_(context),
           owed_bytes_max_(owed_packets * message_bytes_max),
@@ -32,15 +33,17 @@ public:
 
     // Queues an encoded broadcast of ours. Its number is overwritten when it leaves the backlog.
     void add(TimePoint now, Bytes message, Quota::Share share);
-    // Returns whether to deliver a member's broadcast, and passes it on if it is news.
+    // Returns whether to deliver a member's broadcast. A new broadcast is also queued for gossip.
     bool accept(TimePoint now, const TopicEnvelope& envelope, const UserMessage& message);
-    // Forgets the numbers seen from the member, because they may start anywhere if it returns.
+    // Forgets the broadcast numbers seen from the member, because a member that returns may start
+    // counting anywhere.
     void forget(const std::string& member);
 
     // See TopicBroadcasts::take().
     void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
     bool needs_gossip_rounds() const { return gossip_.size() + backlog_.size() > 0 && !numbers_.is_muted(); }
-    // Tells the log, once a minute, if broadcasts are late or dropped. Call it after each step.
+    // Logs a warning, at most once a minute, if broadcasts are late or dropped. Call it after each
+    // step of the node.
     void warn_if_behind(TimePoint now);
 
     MessageId last_message_id() const { return last_message_id_; }
@@ -73,14 +76,15 @@ private:
     TopicNumbers numbers_;
     std::map<MessageId, Waiting> backlog_;
     std::map<std::string, MessageId> by_slot_;
-    std::map<std::uint64_t, UnderWay> under_way_;  // by number
+    std::map<std::uint64_t, UnderWay> under_way_;  // our broadcasts in the gossip queue, by number
     std::vector<OpId> finished_;                   // scratch space of update()
     MessageId last_message_id_ = 0;
     std::uint64_t unsent_dropped_ = 0;
     TimePoint last_step_{};
     TimePoint silent_until_{};  // warn_if_behind() logs nothing before this time
     std::uint64_t drops_reported_ = 0;
-    std::set<std::string, std::less<>> stale_senders_;  // senders that we have warned about
+    // The senders whose stale broadcasts we have already warned about.
+    std::set<std::string, std::less<>> stale_senders_;
     RateLimit clock_warnings_{1, std::chrono::minutes(1)};
 };
 

@@ -20,13 +20,13 @@ namespace memberlist::messaging {
 
 class Calls {
 public:
-    // Both outlive this object.
+    // `context` and `outbox` must outlive this object.
     Calls(Context& context, Outbox& outbox) : context_(context), outbox_(outbox) {}
 
-    // `request` has an operation and a deadline, and gets its number here. After an error, no call
-    // is open.
+    // Opens a call and queues its request. `request` must have an operation and a deadline, and
+    // gets its call number here. After an error, no call has been opened.
     Result<void> start(TimePoint now, Outgoing request);
-    // Returns false if the operation is not an open call.
+    // Ends a call with this error or reply. Returns false if the operation is not an open call.
     bool end(OpId operation, Error error, Bytes reply = {});
     void end_all(const Error& why);
     void end_background();
@@ -48,14 +48,15 @@ private:
         std::uint64_t number = 0;
         TimePoint started;
         TimePoint deadline;
-        Bytes request{};            // a copy, while a repeat may be needed
-        MessageId message_id = 0;   // while the request is in the outbox
-        std::uint64_t boot_id = 0;  // of the member, once it has confirmed the request
+        Bytes request{};           // a copy of the request, kept while it may have to be repeated
+        MessageId message_id = 0;  // the request's id while it is in the outbox; otherwise 0
+        // the member's boot id once it has confirmed the request; else 0
+        std::uint64_t boot_id = 0;
         bool is_repeated = false;
         bool has_member_left = false;
         TimerId timer{};
-        std::size_t request_bytes = 0;  // its part of Load::request_bytes
-        std::size_t reply_bytes = 0;    // its part of `awaited_bytes_`
+        std::size_t request_bytes = 0;  // what this call adds to Load::request_bytes
+        std::size_t reply_bytes = 0;    // what this call adds to `awaited_bytes_`
     };
     // The open calls to one member.
     struct Load {
@@ -76,7 +77,8 @@ private:
     std::map<OpId, Call> open_;
     std::unordered_map<std::uint64_t, OpId> by_number_;
     std::map<std::string, Load> load_by_member_;
-    std::size_t awaited_bytes_ = 0;   // the room in our socket that replies may soon need
+    // The bytes of our socket's receive buffer that are reserved for the replies to open calls.
+    std::size_t awaited_bytes_ = 0;
     std::size_t of_application_ = 0;  // open calls with Traffic::application
     DeadlineIndex<OpId> timers_;
 };

@@ -13,8 +13,8 @@ void Deliveries::Pace::on_handler(TimePoint now) {
     began_ = now;
 }
 
-// A packet takes its sender's second lane while messages of a batch wait in the first. A batch may
-// hold seconds of work, and no order is promised between it and packets.
+// A packet takes its sender's second lane while messages from a connection wait in the first. A
+// batch of those may hold seconds of work, and no order is promised between batches and packets.
 Deliveries::LaneId Deliveries::lane_for(const Delivery& delivery) const {
     LaneId id{delivery.message.sender.name, Track::main};
     if (delivery.record) return id;
@@ -54,9 +54,9 @@ bool Deliveries::is_overloaded(const Delivery& request, Duration time_left) cons
     return wait > time_left / 2;
 }
 
-// While others wait, a request needs time left for about four handlers: its answer takes a few
-// turns on a connection, and each turn runs a handler. Serving each request at its last moment
-// would make every answer late.
+// While other deliveries wait, a request is served only if it has time left for about four
+// handlers. Its answer needs a few of our turns to get through a connection, and each turn runs a
+// handler. Serving each request at its last moment would make every answer late.
 bool Deliveries::is_too_late(Duration time_left, Duration timeout) const {
     return !lanes_.empty() && time_left < std::clamp(4 * pace_.per_handler(), timeout / 4, timeout / 2);
 }

@@ -1,5 +1,5 @@
-// Deliveries: what we have received, and the application has not seen yet. The protocol only adds
-// to this queue, so it never waits for a handler.
+// Deliveries: the queue of received messages that the application has not seen yet. The protocol
+// only adds to this queue, so the protocol never waits for a handler.
 //
 // Each sender has a lane, which keeps its order, and the lanes take turns. While messages of a
 // connection wait there, the sender's packets get a second lane. Answers to our requests and
@@ -21,7 +21,7 @@
 
 namespace memberlist::messaging {
 
-// Names a record of a connection, or a message to ourselves.
+// Identifies one message that came on a connection, or that this node sent to itself.
 struct RecordId {
     std::uint64_t channel = 0;
     std::uint64_t number = 0;
@@ -31,9 +31,11 @@ struct RecordId {
 // How a message has reached us.
 struct Arrival {
     std::optional<RecordId> record{};  // none for a packet or a one-shot stream
-    // For a repeated request: a time on our clock before which it was not first sent.
+    // For a repeated request: the earliest time, on our clock, at which the original can have been
+    // sent.
     std::optional<TimePoint> first_sent{};
-    std::optional<Duration> time_left{};  // for a request, if its caller has told us
+    // For a request: how long its caller will still wait, if the caller has told us.
+    std::optional<Duration> time_left{};
 };
 
 struct Delivery {
@@ -42,7 +44,7 @@ struct Delivery {
     Traffic traffic = Traffic::application;
     SocketAddress from{};
     TimePoint arrived{};
-    std::optional<RecordId> record{};  // as in Arrival
+    std::optional<RecordId> record{};  // none for a packet or a one-shot stream
 
     // Whether this is a message whose sender waits for us to confirm that it has been handled.
     bool is_held() const { return record && part.role == CallPart::none; }
@@ -54,14 +56,16 @@ public:
 
     explicit Deliveries(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-    // As with a Quota, a sender that fills the queue does not block the others.
+    // Whether the queue can take the delivery. The rule is that of Quota::has_room(), so a sender
+    // that fills the queue does not block the other senders.
     bool has_room(const Delivery& delivery) const;
-    // Whether the request would begin too late to be worth queuing.
+    // Whether the request would wait so long for its handler that it should be refused at once.
     bool is_overloaded(const Delivery& request, Duration time_left) const;
-    // Whether a request that was taken should make way for those behind it.
+    // Whether a request that has reached the front of the queue has so little time left that it
+    // should be refused, in favor of the requests behind it.
     bool is_too_late(Duration time_left, Duration timeout) const;
-    // Call it when a delivery goes to a handler, to measure the pace of handlers. A refusal takes
-    // no time, and must not count.
+    // Measures how fast handlers run. Call it when a delivery goes to a handler, but not for a
+    // refused request, which takes no time and would distort the measurement.
     void note_handler(TimePoint now) {
         if (!lanes_.empty()) pace_.on_handler(now);
     }
@@ -89,16 +93,17 @@ private:
     using LaneId = std::pair<std::string, Track>;
     using Lanes = std::map<LaneId, Lane>;
 
-    // The time from one handler to the next, since the lanes were last empty.
+    // Measures the time from the start of one handler to the start of the next. It is reset
+    // whenever the senders' lanes are empty.
     class Pace {
     public:
         void on_handler(TimePoint now);
-        // The faster of the last two measurements, so that one pause does not count. Zero until
-        // there are two.
+        // The time per handler in the faster of the last two measurements, so that a single pause
+        // does not count. Zero until there are two measurements.
         Duration per_handler() const { return std::min(last_[0], last_[1]) / handlers; }
 
     private:
-        static constexpr int handlers = 4;  // per measurement
+        static constexpr int handlers = 4;  // the number of handlers in one measurement
         std::uint64_t count_ = 0;
         TimePoint began_{};
         std::array<Duration, 2> last_{};

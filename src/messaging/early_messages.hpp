@@ -15,7 +15,8 @@ namespace memberlist::messaging {
 
 class EarlyMessages {
 public:
-    // News of a member is everywhere within a second or so, unless the cluster is very large.
+    // How long a message waits for its sender to become a member. The news of a join reaches all
+    // members within a second or so, unless the cluster is very large.
     static constexpr Duration longest_wait = std::chrono::seconds(2);
     static constexpr std::size_t messages_max = 256;
     static constexpr std::size_t bytes_max = 4 * 1024 * 1024;

@@ -1,8 +1,8 @@
 // Inbox: the connections that other nodes have opened to us.
 //
-// A batch goes to the Receiver as soon as it arrives, so its messages outlive the connection. It is
-// confirmed when their handlers have run, and until then, its sender sends no other. Not
-// thread-safe.
+// A batch goes to the Receiver as soon as it arrives, so its messages outlive the connection. The
+// batch is confirmed when the handlers of its messages have run. Until then, its sender sends no
+// further batch. Not thread-safe.
 //
 // A connection is first owed a greeting. Then it alternately waits for a batch and is owed a
 // confirmation. After a malformed batch, it only waits to be closed. These always hold:
@@ -23,23 +23,24 @@ public:
     // A batch whose handlers take longer than this is confirmed in part, so that its sender sees
     // progress.
     static constexpr Duration confirm_within = std::chrono::milliseconds(500);
-    // The same limit for the extended dialect, which can confirm a message as waiting for its
-    // handler. Such a message is not sent again, so confirming early costs little, and lets new
-    // requests follow sooner.
+    // Replaces `confirm_within` for the extended dialect, which can confirm a message as waiting
+    // for its handler. Such a message is not sent again, so confirming early costs little, and lets
+    // new requests follow sooner.
     static constexpr Duration confirm_extended_within = std::chrono::milliseconds(50);
-    // For at least this many senders, we remember the last accepted record, to recognize one that
-    // is sent again.
+    // For at least this many senders, we remember the number of the last accepted record, so that
+    // we recognize a record that is sent again.
     static constexpr std::size_t channels_min = 16'384;
 
-    // All outlive this object.
+    // `context`, `receiver` and `deliveries` must outlive this object.
     Inbox(Context& context, Receiver& receiver, const Deliveries& deliveries)
         : context_(context), receiver_(receiver), deliveries_(deliveries) {}
 
     void on_frame(TimePoint now, StreamId id, const SocketAddress& from, BytesView frame);
     void on_closed(StreamId id) { connections_.erase(id); }
     void flush(TimePoint now, Wire& wire);
-    // Also true while a confirmation waits for handlers. That causes no idle turns, because those
-    // handlers need turns anyway.
+    // Whether a connection is owed a frame or must be closed. This is also true while a
+    // confirmation waits for handlers, which causes no idle turns, because those handlers need
+    // turns anyway.
     bool has_work() const { return !owed_.empty(); }
 
 private:
@@ -50,10 +51,10 @@ private:
         std::uint64_t channel = 0;
         Dialect dialect = Dialect::basic;
         Bytes statuses{};
-        std::vector<std::uint64_t> numbers{};  // of the records that have a status code
-        std::size_t settled = 0;               // length of the prefix without `held`
+        std::vector<std::uint64_t> numbers{};  // the record number for each entry of `statuses`
+        std::size_t settled = 0;               // how many leading statuses are no longer `held`
     };
-    // The first pieces of a message.
+    // The pieces of a large message that have arrived so far.
     struct Assembly {
         std::uint64_t number = 0;
         std::size_t total_bytes = 0;
@@ -62,7 +63,7 @@ private:
     };
     struct Connection {
         SocketAddress from;
-        std::uint64_t token = 0;  // of our last frame; 0 before the greeting
+        std::uint64_t token = 0;  // the token in our last frame; 0 before the greeting
         TimePoint answered{};
         std::optional<Receipt> receipt{};
         std::optional<Assembly> assembly{};
@@ -81,7 +82,8 @@ private:
     const Quota assemblies_{{.messages = channels_min, .bytes = context_.limits.held_bytes}};
     std::map<StreamId, Connection> connections_;
     std::set<StreamId> owed_;  // connections that flush() must greet, confirm or close
-    // The last accepted record of each channel. The older map is dropped when the newer is full.
+    // The number of the last accepted record, by channel. When `numbers_` is full, it replaces
+    // `older_numbers_`, which bounds the memory.
     std::map<std::uint64_t, std::uint64_t> numbers_;
     std::map<std::uint64_t, std::uint64_t> older_numbers_;
 };

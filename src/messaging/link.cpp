@@ -12,8 +12,8 @@ namespace {
 constexpr unsigned link_failures_max = 4;
 constexpr Backoff redial_pauses{.first = std::chrono::milliseconds(20), .longest = std::chrono::seconds(1)};
 constexpr Backoff avoid_times{.first = std::chrono::seconds(5), .longest = std::chrono::minutes(1)};
-// The least time that we wait for a frame. It allows for one lost segment, which TCP repeats after
-// a second unless it knows the round trip.
+// The shortest time that we wait for a frame. It allows for one lost segment, which TCP repeats
+// after a second if it has not yet measured the round trip.
 constexpr Duration shortest_silence = std::chrono::seconds(2);
 
 bool is_break(const std::error_code& code) {
@@ -160,9 +160,9 @@ Link::RetryDecision Link::on_closed(TimePoint now, std::error_code why) {
     return decision;
 }
 
-// The member has closed the connection without a greeting, as Go does. If it has greeted us before,
-// we want more evidence: it is more likely at its limit of streams than rolled back to a release
-// without connections.
+// The member has closed the connection without a greeting, as Go does. If the member has greeted us
+// before, we need more acked pings to conclude that it keeps no connections: it is more likely at
+// its limit of streams than rolled back to a release without connections.
 Link::RetryDecision Link::on_hung_up(TimePoint now) {
     const unsigned acks_needed = member_.boot_id() != 0 ? 4 : 1;
     if (member_.lacks_connections() || acks_ >= acks_needed) {

@@ -7,10 +7,12 @@
 //     │                              ▼                                      ▼    │
 //     └──── pinging ◄──ping──── hung_up                                      idle
 //
-// Each state with a connection also leads to `closed`, if that breaks, is silent or is given up.
+// Each state with a connection also leads to `closed`, if the connection breaks, falls silent or is
+// given up.
 //
-// Go hangs up on a connection, but so does a proxy in front of a dead member. So a member lacks
-// connections only if it has answered a ping over TCP between two hang-ups.
+// A Go node closes our connection without a greeting ("hangs up"), but so does a proxy in front of
+// a dead member. So we conclude that a member keeps no connections only if it has answered a ping
+// over TCP between two hang-ups.
 //
 // Only the on_ functions change the state, each along its arrow. These always hold:
 // - While the link is open (greeted, sending or idle), the member's boot id is known, and no ping
@@ -37,7 +39,7 @@ public:
         ping,
         send_batch,
         send_one_shots,
-        close,         ///< The connection has been idle for long.
+        close,         ///< The connection has been idle for `idle_time`.
         close_silent,  ///< The member's greeting or confirmation is overdue.
     };
     // Whether the queued messages get another attempt after a connection or a ping has ended.
@@ -55,7 +57,8 @@ public:
     }
     Reach reach(TimePoint now) const;
     Step next(TimePoint now, bool has_work) const;
-    // When reach(), next() or is_slow_dial() may change by themselves.
+    // The next time at which the result of reach(), next() or is_slow_dial() may change without any
+    // input.
     TimePoint next_deadline(TimePoint now) const;
     Duration time_in_state(TimePoint now) const { return now - since_; }
     // The timeout of a ping over TCP. It doubles with each failure, so that a distant member gets
@@ -75,11 +78,11 @@ public:
     void on_confirmed(TimePoint now);
     // Nothing waits to be sent, so earlier failures no longer count, and a new connection is idle.
     void on_no_work(TimePoint now);
-    // We have given up the connection or the ping ourselves, which is no failure of the member.
+    // We have given up the connection or the ping ourselves, so no failure is counted.
     void on_abandoned(TimePoint now);
     void on_ping_sent(TimePoint now);
-    // Forgets earlier failures, because the member has responded to a whole message or none is left
-    // to send.
+    // Forgets earlier failures. Call it when the member has responded to a whole message, or when
+    // no message is left to send.
     void on_progress() { failures_ = acks_ = 0; }
     RetryDecision on_closed(TimePoint now, std::error_code why);
     RetryDecision on_ping_over(TimePoint now, bool is_acked);
@@ -106,10 +109,10 @@ private:
     const Duration probe_timeout_;
     State state_ = State::closed;
     TimePoint since_{};
-    Duration transfer_time_{};    // of the unconfirmed batch
+    Duration transfer_time_{};    // how long the bytes of the unconfirmed batch may take
     unsigned failures_ = 0;       // failed connections and pings since on_progress()
     unsigned acks_ = 0;           // acked pings in a row, each after a hang-up
-    unsigned refused_dials_ = 0;  // since the last greeting
+    unsigned refused_dials_ = 0;  // refused dials since the last greeting
     TimePoint paused_until_ = TimePoint::min();
     TimePoint avoided_until_ = TimePoint::min();
 };

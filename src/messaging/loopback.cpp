@@ -19,7 +19,8 @@ void Loopback::advance(TimePoint now) {
         context_.counters.count<&Stats::user_messages_sent>();
         context_.counters.count<&Stats::user_messages_received>();
         if (!status) {
-            queue_.end(last_handed_, {.error = Errc::shutting_down});  // we are no member any more
+            // This node is no longer a member, so the Receiver does not know the sender.
+            queue_.end(last_handed_, {.error = Errc::shutting_down});
         } else if (status != StatusCode::held) {
             queue_.end(last_handed_, {.boot_id = context_.boot_id(), .status = *status});
         }

@@ -1,5 +1,5 @@
-// Loopback: hands our messages to ourselves to the Receiver, and confirms them as a connection
-// would. Not thread-safe.
+// Loopback: passes the messages that this node sends to itself to the Receiver, and confirms them
+// as a connection would. Not thread-safe.
 #pragma once
 
 #include "messaging/receiver.hpp"
@@ -8,7 +8,7 @@ namespace memberlist::messaging {
 
 class Loopback {
 public:
-    // All outlive this object.
+    // The four arguments must outlive this object.
     Loopback(Context& context, MessageQueue& queue, Receiver& receiver, const Deliveries& deliveries)
         : context_(context), queue_(queue), receiver_(receiver), deliveries_(deliveries) {}
 

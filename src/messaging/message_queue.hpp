@@ -1,5 +1,5 @@
-// Outgoing: a message to one node. MessageQueue: such messages in the order of their ids. When one
-// ends, an Outcome reports how. Not thread-safe.
+// Outgoing: a message to one node. MessageQueue: such messages in the order of their ids. When a
+// message leaves the queue, an Outcome reports whether it was sent. Not thread-safe.
 //
 // Stage lists the states of a queued message. These always hold:
 // - No id is queued twice.
@@ -29,7 +29,7 @@ enum class Stage : std::uint8_t {
     unsent,
     sent,         ///< The message was in a batch, and may have arrived.
     held,         ///< The message has arrived, and waits for its handler.
-    handed_over,  ///< A one-shot stream has taken its bytes.
+    handed_over,  ///< The message's bytes have been moved to a one-shot stream.
 };
 
 struct Outgoing {
@@ -38,27 +38,31 @@ struct Outgoing {
     SendMode mode = SendMode::packet;
     Kind kind = Kind::message;
     Traffic traffic = Traffic::application;
-    // See MessageFacts.
+    // The next three fields are inputs of choose_path(); see MessageFacts.
     bool is_last_copy = false;
     Fit fit = Fit::with_preface;
     Overrun overrun = Overrun::none;
     Quota::Share share{};
     TimePoint deadline = TimePoint::max();
     OpId operation{};        // the operation that waits for the outcome, if any
-    TimePoint first_sent{};  // of the request that this message repeats
+    TimePoint first_sent{};  // for a repeat: when the original request was sent
     Stage stage = Stage::unsent;
-    bool is_duplicate = false;         // an answer that also took a packet; its failure is no loss
-    bool is_deadline_assumed = false;  // an answer to a caller that sent no timeout
-    bool is_redirected = false;        // a request that another member has refused before
+    // Whether this is an answer that was also sent in a packet, so that its failure is not
+    // reported.
+    bool is_duplicate = false;
+    // Whether this is an answer whose caller sent no timeout, so that `deadline` is our guess.
+    bool is_deadline_assumed = false;
+    // Whether this is a request that another member has refused before.
+    bool is_redirected = false;
 
     MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, overrun}; }
-    // Whether it is up to us to choose its path.
+    // Whether the library may choose between a packet and a stream for this message.
     bool may_take_either_path() const { return mode == SendMode::automatic && fit != Fit::too_large; }
     bool may_be_packet() const {
         return mode != SendMode::stream && fit != Fit::too_large && stage == Stage::unsent;
     }
-    // Whether a packet with this message should name its addressee in a preface. An answer need
-    // not, because any node but its caller ignores its call number.
+    // Whether a packet with this message should name its addressee in a preface. An answer needs no
+    // preface, because every node but the caller ignores the answer's call number.
     bool takes_preface() const {
         return (kind == Kind::message || kind == Kind::request) && traffic == Traffic::application;
     }
@@ -69,7 +73,7 @@ struct Outgoing {
             return std::nullopt;
         return deadline - now;
     }
-    // When the caller stops waiting for this answer, if it has told us.
+    // For an answer: when the caller stops waiting for it, if the caller has told us.
     std::optional<TimePoint> wanted_until() const {
         if (kind != Kind::answer || is_deadline_assumed || deadline == TimePoint::max()) return std::nullopt;
         return deadline;
@@ -79,9 +83,9 @@ struct Outgoing {
 struct Outcome {
     OpId operation{};
     MessageId message_id = 0;
-    std::string member{};       // only with an error
+    std::string member{};       // the addressee's name; set only with an error
     Error error{Errc::ok};      // a code of zero means success
-    std::uint64_t boot_id = 0;  // of the member, if it has confirmed the message
+    std::uint64_t boot_id = 0;  // the member's boot id, if the member has confirmed the message
     StatusCode status = StatusCode::accepted;
     Kind kind = Kind::message;
     Stage stage = Stage::unsent;
@@ -91,12 +95,13 @@ class MessageQueue {
 public:
     using Messages = std::map<MessageId, Outgoing>;
 
-    // `outcomes` outlives this object. A success that no operation waits for is not added to it.
+    // Messages that end add their Outcome to `outcomes`, except for successes that no operation
+    // waits for. `outcomes` must outlive this object.
     explicit MessageQueue(std::deque<Outcome>& outcomes, SpareBuffers buffers = {})
         : outcomes_(outcomes), buffers_(std::move(buffers)) {}
 
     void add(MessageId message_id, Outgoing message);
-    // Ignores a message id that is not queued.
+    // Removes the message and reports its outcome. Ignores a message id that is not queued.
     void end(MessageId message_id, Outcome outcome);
     // Fails the chosen messages. Returns their number, not counting those with `is_duplicate`.
     std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
@@ -104,9 +109,9 @@ public:
         return fail_if(why, [](const Outgoing&) { return true; });
     }
     void expire(TimePoint now);
-    // Moves the assumed deadlines that have passed to `later`.
+    // Postpones to `later` each deadline that has passed and has Outgoing::is_deadline_assumed.
     void extend_assumed(TimePoint now, TimePoint later);
-    // The message id must be queued here.
+    // Moves a message to `other`. The message must be in this queue, and unsent.
     void move_to(MessageQueue& other, MessageId message_id);
 
     // The caller may change messages, but neither their deadlines nor the set of ids.

@@ -1,8 +1,8 @@
 // Messaging: messages, requests and broadcasts on topics, without sockets, threads or a clock.
 //
-// The shell reports inputs as they come. When next_deadline() has passed, it takes a turn: it calls
-// deliver_next() for as long as it can afford, then advance(), and flush() if has_output(). Not
-// thread-safe.
+// The owner (api/messenger) reports inputs as they come. When next_deadline() has passed, the owner
+// takes a "turn": it calls deliver_next() for as long as it can afford, then advance(), and flush()
+// if has_output(). Not thread-safe.
 //
 // Messaging is running, draining before a leave (see Drain), or stopped.
 #pragma once
@@ -19,12 +19,12 @@ public:
         : context_(context), broadcasts_(context, outbox_, gossip_bytes_max) {}
 
     // --- what the application wants ---
-    // If the message has an operation, Host::finish() ends that. Otherwise, a failure is counted
-    // and logged.
+    // Queues a message. If the message has an operation, Host::finish() reports the outcome.
+    // Otherwise, a failure is counted and logged.
     void send(TimePoint now, Outgoing message);
     // See Calls::start().
     Result<void> request(TimePoint now, Outgoing message);
-    // Returns false if the operation is not ours.
+    // Cancels a send or a request. Returns false if the operation is neither.
     bool cancel(OpId operation);
 
     // Refuses new requests, and waits until `deadline` at most for the work that is open now.
@@ -39,17 +39,18 @@ public:
 
     // --- what the cluster did ---
     void on_gone(TimePoint now, const NodeLeft& event);
-    // Call it after each step of the node.
+    // Expires what has waited too long, and renews rate limits. Call it after each step of the
+    // node.
     void expire(TimePoint now);
 
     // --- a turn ---
-    // Returns false if nothing was waiting for the application.
+    // Calls one handler or completion. Returns false if nothing was waiting for the application.
     bool deliver_next(TimePoint now) { return receiver_.deliver_next(now); }
     // Acts on deadlines and outcomes.
     void advance(TimePoint now);
     bool has_output(TimePoint now) const { return outbox_.next_deadline() <= now || inbox_.has_work(); }
     void flush(TimePoint now, Wire& wire);
-    // TimePoint::max() if there is nothing to do.
+    // When the next turn is due. TimePoint::max() if there is nothing to do.
     TimePoint next_deadline() const;
 
     // The owner reports an input that concerns only one part directly to that part.
@@ -64,9 +65,10 @@ private:
         std::string member;
         MessageId message_id = 0;
     };
-    // A drain has two phases. While `has_requests`, it waits for handlers and open requests,
-    // because they queue more messages. Then it waits for the messages and broadcasts queued up to
-    // that moment. Later ones do not count, or a node that keeps sending would never be done.
+    // A drain has two phases. While `has_requests` is set, the drain waits for handlers and open
+    // requests, because they queue more messages. Then it waits for the messages and broadcasts
+    // queued up to that moment. It ignores later messages, or a node that keeps sending would never
+    // be done.
     struct Drain {
         TimePoint began;
         TimePoint deadline;

@@ -27,15 +27,15 @@ bool OneShotStreams::on_written(OpId stream, const Error& result) {
     const auto written = open_.extract(stream);
     if (written.empty()) return false;
     queue_.end(written.mapped(), {.error = result});
-    // After a timeout, the unsent messages fail too. Each would hold a stream until its own
-    // timeout, and crowd out the messages to other members.
+    // After a timeout, the unsent messages fail too. Otherwise each of them would hold a stream
+    // until its own timeout, and crowd out the messages to other members.
     if (result.code == Errc::timed_out)
         queue_.fail_if(result, [](const Outgoing& message) { return message.stage == Stage::unsent; });
     return true;
 }
 
-// A stream whose message has ended gets until `stalls_at_` to finish, because a Go member logs a
-// stream that breaks off.
+// A stream whose message is no longer queued may go on until `stalls_at_`, because a Go member logs
+// each stream that breaks off.
 void OneShotStreams::cancel_unwanted(TimePoint now, Wire& wire) {
     if (now < stalls_at_) return;
     for (const auto& [stream, message_id] : open_) {

@@ -14,14 +14,15 @@ public:
     // (NodeLimits::accepted_streams_per_source).
     static constexpr std::size_t open_max = 16;
 
-    // Both outlive this object.
+    // `commons` and `queue` must outlive this object.
     OneShotStreams(PeerCommons& commons, MessageQueue& queue) : commons_(commons), queue_(queue) {}
 
-    // Returns false if it has no stream open, and none is free.
+    // Opens streams for queued messages. Returns false if a message waits, this member has no
+    // stream open, and no stream is free.
     bool send(TimePoint now, Wire& wire);
-    // Returns false if the operation is not one of these streams.
+    // Ends the message that `stream` carried. Returns false if `stream` is not one of ours.
     bool on_written(OpId stream, const Error& result);
-    // Ends the streams whose messages are no longer queued, once they stall.
+    // Cancels the streams whose messages are no longer queued, once those streams have stalled.
     void cancel_unwanted(TimePoint now, Wire& wire);
     TimePoint next_deadline(TimePoint now) const {
         return !empty() && stalls_at_ > now ? stalls_at_ : TimePoint::max();

@@ -147,8 +147,8 @@ void Outbox::advance(TimePoint now, Entry& entry, Wire& wire) {
     if (due != TimePoint::max()) entry.timer = timers_.schedule(due, &entry);
 }
 
-// Warns once if there are more members than streams. With a stream for each member, a shortage
-// passes quickly and is not worth a warning.
+// Warns, once, if there are more members than streams. While there is a stream for each member, a
+// shortage of streams passes quickly and is not worth a warning.
 void Outbox::warn_of_redials() {
     const Host& host = commons_.context.host;
     if (host.member_count() <= host.streams_max() || std::exchange(has_warned_of_redials_, true)) return;
@@ -158,8 +158,8 @@ void Outbox::warn_of_redials() {
         {{"streams", host.streams_max()}});
 }
 
-// Gives streams to the peers that wait for one. An idle connection is closed for them at once, and
-// a busy one after its current batch.
+// Gives streams to the peers that wait for a stream. To free one, an idle connection is closed at
+// once, and a busy connection after its current batch.
 void Outbox::serve_starved(TimePoint now, Wire& wire) {
     for (std::size_t left = starved_.size(); left > 0; --left) {
         if (!commons_.has_free_stream()) {

@@ -15,7 +15,8 @@ namespace memberlist::messaging {
 
 class Outbox {
 public:
-    // Bounds the time of one flush(), so that probes do not wait.
+    // The most packets that one flush() sends, and the most peers that it advances. This bounds the
+    // time of a flush(), so that probes do not wait.
     static constexpr std::size_t sends_per_flush = 64;
 
     explicit Outbox(Context& context) : commons_(context) {}
@@ -27,10 +28,10 @@ public:
     void withdraw(const std::string& member, MessageId message_id, const Error& why);
     // For a shutdown: copies the small messages that wait for connections into packets.
     void copy_to_packets();
-    // Returns how many messages it has dropped.
+    // Fails the chosen messages in all queues, and returns their number.
     std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
 
-    // Null if nothing is known, because no message to the member has needed a Peer.
+    // What the member is known to support. Null if no message to the member has needed a Peer yet.
     Capabilities* capabilities_of(std::string_view member);
 
     // Each of these calls the function of the same name on the Peer concerned.
@@ -66,7 +67,7 @@ private:
     };
 
     Entry& entry_of(const Node& member);
-    // Returns the peer, which the next flush() then advances.
+    // Marks the peer as due, so that the next flush() advances it, and returns it.
     Peer& touch(Entry& entry);
     Peer* touch(std::string_view member);
     Bytes preface_of(TimePoint now, const Outgoing& packet) const;
@@ -76,7 +77,8 @@ private:
     void serve_starved(TimePoint now, Wire& wire);
 
     PeerCommons commons_;
-    std::map<std::string, Entry, std::less<>> peers_;  // members, and others while they have work
+    // By name. The Peer of a node that is not a member is kept only while it has work.
+    std::map<std::string, Entry, std::less<>> peers_;
     std::deque<Entry*> due_;
     std::deque<Entry*> starved_;  // peers that wait for a free stream
     DeadlineIndex<Entry*> timers_;

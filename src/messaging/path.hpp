@@ -1,5 +1,6 @@
-// choose_path(): the one place that decides how a message travels to a member. Its inputs are
-// facts; nobody adjusts them to steer it.
+// choose_path(): the one place that decides whether a message travels to a member in a packet or on
+// a stream. Callers describe the message and the link as they are, and never adjust that
+// description to get a certain path.
 #pragma once
 
 #include "memberlist/topic.hpp"
@@ -11,7 +12,7 @@ enum class Kind : std::uint8_t {
     datagram,  ///< A raw user message, or a notice. It goes to an address, not to a member.
     message,
     request,
-    repeat,  ///< Of a request whose packet was not answered.
+    repeat,  ///< A second copy of a request whose packet was not answered.
     answer,
 };
 
@@ -23,30 +24,30 @@ enum class Overrun : std::uint8_t { none, our_socket, their_socket };
 
 struct MessageFacts {
     Kind kind = Kind::message;
-    SendMode mode = SendMode::automatic;  ///< As its author has chosen.
+    SendMode mode = SendMode::automatic;  ///< The mode that the message's author has asked for.
     Traffic traffic = Traffic::application;
     Fit fit = Fit::with_preface;
     bool is_last_copy = false;  ///< An answer for which its caller cannot ask again.
     Overrun overrun = Overrun::none;
-    bool is_queued = false;  ///< It already waits for the connection.
+    bool is_queued = false;  ///< The message already waits for the connection.
 };
 
-// What the link to a member is good for now.
+// How a member can be reached at the moment.
 enum class Reach : std::uint8_t {
     self,
     connected,
-    dialable,          ///< There is no connection yet, and nothing speaks against one.
-    stalled,           ///< The connection is late, or is busy with a large message.
-    packets_only,      ///< No connection was to be had lately.
+    dialable,          ///< There is no connection yet, and no recent dial has failed.
+    stalled,           ///< The connection is slow, has just failed, or carries a large message.
+    packets_only,      ///< Recent attempts to connect have failed or hang.
     one_shot_streams,  ///< The member keeps no connections, as in Go.
 };
 
 struct LinkFacts {
     Reach reach = Reach::connected;
     bool reads_prefaces = false;
-    bool can_have_stream = true;       ///< One is open or free.
+    bool can_have_stream = true;       ///< A connection to the member is open, or a stream is free.
     bool is_congested = false;         ///< A burst or a lost request was seen lately.
-    bool has_queued_messages = false;  ///< They wait for the connection.
+    bool has_queued_messages = false;  ///< Other messages wait for the connection.
 };
 
 enum class Path : std::uint8_t {

@@ -18,16 +18,17 @@ namespace memberlist::messaging {
 
 class Peer {
 public:
-    // How many small messages may go to the member as packets in a quarter of a second. More, from
-    // many senders, would fill the member's socket buffer.
+    // How many small messages may go to the member as packets in a quarter of a second. If many
+    // senders sent more, they would fill the member's socket buffer.
     static constexpr std::size_t burst_packets = 16;
 
     // `commons` outlives this object.
     Peer(PeerCommons& commons, Node member) : commons_(commons), member_(std::move(member)) {}
 
-    // Queues the message for the path that it takes.
+    // Chooses the message's path, and queues the message for that path.
     void add(TimePoint now, MessageId message_id, Outgoing message);
-    // Asks for a greeting, which names the member's process, even if there is nothing to send.
+    // Makes this peer contact the member even if there is nothing to send, because the boot id in a
+    // greeting reveals a restart.
     void check_for_restart(TimePoint now);
     // The member's incarnation has risen, perhaps because it has restarted.
     void on_renewed();
@@ -86,7 +87,8 @@ private:
 
     Reach routed_for_ = Reach::dialable;  // the reach for which reroute() last chose paths
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
-    TimePoint congested_until_ = TimePoint::min();  // set by a burst or a lost request
+    // Until then, small messages take the connection. Set by a burst or a lost request.
+    TimePoint congested_until_ = TimePoint::min();
     MessageId last_bulk_ = 0;
 };
 

@@ -9,9 +9,9 @@
 namespace memberlist::messaging {
 
 struct PeerCommons {
-    // Streams to dead members last until their timeouts, and must not use up those that live
+    // Streams to dead members last until their timeouts, and must not use up the streams that live
     // members need. So only this many dials may be slow, and a member gets a second one-shot stream
-    // only while fewer than this many are open in all.
+    // only while fewer than this many one-shot streams are open in all.
     static constexpr std::size_t doubtful_streams_max = 48;
 
     struct Restart {

@@ -1,8 +1,9 @@
 // Quota: bounds the messages that the node has accepted and not yet sent. The calling thread takes
 // a share, so it learns at once of a full queue.
 //
-// A receiver that stalls must not block the others. So a receiver that holds less than a sixteenth
-// of the limit may exceed the limit, up to a quarter for all of them. Thread-safe.
+// A receiver that stalls must not block the others. So a receiver that holds at most a sixteenth of
+// the limit may still add messages when the limit is reached, until the total exceeds the limit by
+// a quarter. Thread-safe.
 #pragma once
 
 #include <map>
@@ -41,11 +42,12 @@ public:
 
     explicit Quota(Amount limit) : limit_(limit) {}
 
-    // Whether all receivers may hold `total` while one of them holds `own`.
+    // Whether it is allowed that all receivers together hold `total`, of which the receiver that
+    // asks holds `own`.
     static bool has_room(std::size_t limit, std::size_t total, std::size_t own) {
         return total <= limit || (own <= limit / 16 && total - limit <= limit / 4);
     }
-    // Returns an empty share if there is no room.
+    // Reserves room for one message. Returns an empty share if there is no room.
     Share take(std::string_view receiver, std::size_t bytes) const;
 
 private:

@@ -7,7 +7,8 @@ namespace memberlist::messaging {
 
 namespace {
 
-// Moving a large payload within its memory takes a tenth of the time of copying it to new memory.
+// Returns the envelope's payload, in the memory of `owned` unless that is empty. Moving a large
+// payload within its buffer takes a tenth of the time of copying it to a new buffer.
 Bytes take_payload(const TopicEnvelope& envelope, Bytes& owned) {
     if (owned.empty()) return to_bytes(envelope.payload);
     owned.erase(owned.begin(), owned.end() - std::ssize(envelope.payload));
@@ -46,14 +47,15 @@ std::optional<StatusCode> Receiver::receive(TimePoint now, BytesView bytes, User
         return StatusCode::accepted;
     }
     const bool is_broadcast = envelope->number.has_value();
-    if (is_broadcast && envelope->sender == context_.name) return StatusCode::accepted;  // our own
-    // A broadcast needs its own bytes, because we pass it on.
+    // Our own broadcast has come back by gossip.
+    if (is_broadcast && envelope->sender == context_.name) return StatusCode::accepted;
+    // A broadcast is copied out of its batch, because we pass it on.
     if (is_broadcast && message.payload.empty()) message.payload = to_bytes(bytes);
     const auto member = context_.host.find_member(envelope->sender);
     const auto departed = member ? departed_.end() : find_departed(envelope->sender);
-    // A request in the name of a member that has left is from its next process, whose address we do
-    // not know yet. So it waits for the news of that one's join, like a newcomer's. Tables need not
-    // wait, because they ask again.
+    // A request in the name of a member that has left comes from a restarted process, whose address
+    // we do not know yet. So the request waits for the news that the member has joined again, like
+    // a newcomer's request. Requests of tables need not wait, because tables ask again.
     const bool has_left = departed != departed_.end() && departed->event.graceful;
     const auto awaits_return = [&] {
         return envelope->part.is_request() &&
@@ -63,8 +65,8 @@ std::optional<StatusCode> Receiver::receive(TimePoint now, BytesView bytes, User
         if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return StatusCode::accepted;
         return enqueue(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
     }
-    // The broadcast of a failed member does not wait for its return. We forget its numbers then,
-    // and would deliver a repeat of that broadcast a second time.
+    // The broadcast of a failed member does not wait for the member's return. We forget a member's
+    // broadcast numbers when it returns, and would deliver a repeat of the broadcast a second time.
     const bool may_wait = !is_broadcast || departed == departed_.end();
     if (!arrival.record && !(may_wait && early_.hold(now, envelope->sender, message)))
         context_.drop({Errc::unknown_sender, std::string(envelope->sender)}, message.from);
@@ -90,7 +92,8 @@ StatusCode Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& en
         return responder_.on_request(now, std::move(delivery), arrival);
     }
     if (!deliveries_.has_room(delivery)) {
-        if (arrival.record) return StatusCode::full;  // its sender tries again
+        // On a connection the message is not lost, because the sender tries again.
+        if (arrival.record) return StatusCode::full;
         context_.drop({Errc::limit_exceeded, delivery.message.topic}, message.from);
         context_.log.write(
             LogLevel::warn,

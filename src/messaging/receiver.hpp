@@ -1,4 +1,5 @@
-// Receiver: opens the envelopes that arrive, looks up their senders, and queues them.
+// Receiver: decodes the messages that arrive, looks up their senders, and queues the messages for
+// their handlers.
 //
 // A message may arrive before the news of its sender's join, or after the news of its leave. So a
 // message from an unknown sender waits for a moment, and a member that has left is still accepted
@@ -17,7 +18,7 @@ public:
     static constexpr Duration departed_time = std::chrono::seconds(30);
     static constexpr std::size_t departed_max = 256;
 
-    // All outlive this object.
+    // All five arguments must outlive this object.
     Receiver(Context& context, Broadcasts& broadcasts, Calls& calls, Responder& responder,
              Deliveries& deliveries)
         : context_(context),
@@ -34,13 +35,14 @@ public:
     std::optional<StatusCode> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {}) {
         return receive(now, message.payload, message, arrival);
     }
-    // Like on_message(), for a message that lies whole in a batch. It copies only the payload.
+    // Like on_message(), for a message that a batch contains in one piece. Only the payload is
+    // copied.
     std::optional<StatusCode> on_record(TimePoint now, BytesView bytes, const SocketAddress& from,
                                         const Arrival& arrival) {
         UserMessage borrowed{{}, from};
         return receive(now, bytes, borrowed, arrival);
     }
-    // Calls one handler or completion. Returns false if none was waiting.
+    // Calls one handler or completion. Returns false if no delivery was waiting.
     bool deliver_next(TimePoint now) { return deliver(now, deliveries_.take(now)); }
     // Like deliver_next(), but only for what has come from this sender.
     bool deliver_next_of(TimePoint now, const std::string& sender) {
@@ -67,7 +69,8 @@ private:
     std::deque<Departed>::iterator find_departed(std::string_view member);
     void forget(const std::deque<Departed>::iterator& departed);
     bool deliver(TimePoint now, std::optional<Delivery> next);
-    // `message` either owns `bytes`, or is empty and belongs to a record.
+    // `bytes` either points into `message.payload`, or into a batch. In the second case,
+    // `message.payload` is empty.
     std::optional<StatusCode> receive(TimePoint now, BytesView bytes, UserMessage& message,
                                       const Arrival& arrival);
     StatusCode enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,

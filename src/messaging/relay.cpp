@@ -36,8 +36,9 @@ Relay::Outcome Relay::add(TimePoint now, std::uint64_t packet, BytesView message
     return is_large ? Outcome::travels_alone : Outcome::queued;
 }
 
-// The queue sends its newest message first. Go handles a packet from last to first (net.go
-// getNextMessage), and so passes its messages on in their order. Ours would be reversed.
+// Queues the messages of one packet from last to first, so that they are passed on in their
+// original order: the queue sends its newest message first. Go gets the same effect by handling a
+// packet from last to first (net.go getNextMessage).
 void Relay::queue_arrivals() {
     for (; !arrivals_.empty(); arrivals_.pop_back()) {
         const Arrival& last = arrivals_.back();

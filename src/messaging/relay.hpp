@@ -1,4 +1,4 @@
-// Relay: gossips on user messages that this node does not understand (Config::relay).
+// Relay: passes on, by gossip, user messages that this node does not understand (Config::relay).
 //
 // A message is queued when it is first seen, and remembered by its keyed hash until it has not
 // arrived for `memory_time`. Three rules keep relays from passing a message around forever: every
@@ -27,7 +27,8 @@ public:
     enum class Outcome : std::uint8_t { queued, travels_alone, repeated, too_large, memory_full };
 
     // `messages_max`: the most messages remembered. `message_bytes_max`: the largest message that
-    // fits a gossip packet. `has_large_packets`: a larger one can travel alone.
+    // fits a gossip packet. `has_large_packets`: a larger message can travel in a packet of its
+    // own.
     Relay(std::size_t messages_max, std::size_t message_bytes_max, const HashKey& hash_key = {},
           bool has_large_packets = false)
         : queue_({.messages = messages_max}, hash_key),
@@ -40,7 +41,8 @@ public:
     Outcome add(TimePoint now, std::uint64_t packet, BytesView message);
     // Same as Delegate::broadcasts(), but appends to `out`.
     void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
-    // Drops messages that have waited for `queue_time`, and forgets old ones.
+    // Drops messages that have been queued for `queue_time`, and forgets messages that have not
+    // arrived for `memory_time`.
     void expire(TimePoint now);
 
     std::size_t size() const { return queue_.size() + arrivals_.size(); }
@@ -62,16 +64,17 @@ private:
 
     void queue_arrivals();
 
-    std::vector<Arrival> arrivals_;  // of the latest packet, until they are queued
-    core::BroadcastQueue queue_;     // by digest
+    std::vector<Arrival> arrivals_;  // the messages of the latest packet, until they enter `queue_`
+    core::BroadcastQueue queue_;     // each message is named by its digest
     const std::size_t messages_max_;
     const std::size_t message_bytes_max_;
     const HashKey hash_key_;
     const bool has_large_packets_;
-    Sightings first_seen_;  // within `queue_time`, oldest first
-    Sightings last_seen_;   // within `memory_time`, oldest first
+    Sightings first_seen_;  // The messages that first arrived within `queue_time`, oldest first.
+    Sightings last_seen_;   // The messages that last arrived within `memory_time`, oldest first.
 
-    std::map<std::uint64_t, Sightings::iterator> by_digest_;  // into `last_seen_`
+    // Finds a message's entry in `last_seen_`.
+    std::map<std::uint64_t, Sightings::iterator> by_digest_;
     std::uint64_t relayed_ = 0;
     std::uint64_t dropped_ = 0;
 };

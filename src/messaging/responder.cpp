@@ -11,15 +11,15 @@ namespace memberlist::messaging {
 namespace {
 
 // Whether the caller may be sent this status code. Callers of release 0.2 take every failure for a
-// missing handler, so most codes would mislead them. They wait for our leave or their timeout
-// instead.
+// missing handler, so most codes would mislead them. Such callers are told nothing, and wait for
+// our leave or their timeout.
 bool may_tell(StatusCode status, RequestId id) {
     return understands_status_codes(id.call) || status == StatusCode::no_handler ||
            status == StatusCode::failed;
 }
 
-// The timeout that we assume for a caller that has not told us its own. A shorter one would refuse
-// patient callers whom we could serve. It is at least the longest that one stream may take.
+// The timeout that we assume for a caller that has not told us its own. A shorter timeout would
+// refuse patient callers whom we could serve. It is at least as long as one stream may take.
 Duration assumed_timeout(const Context& context) {
     return std::max<Duration>(std::chrono::seconds(30), 3 * context.tcp_timeout);
 }
@@ -68,8 +68,9 @@ StatusCode Responder::on_request(TimePoint now, Delivery request, const Arrival&
         context_.counters.set<&Stats::requests_unanswered>(++of_application_);
     try {
         note_deadline(now, open, arrival);
-        // This refusal is remembered like an answer. Otherwise, a second copy could be handled
-        // after the overload, although the caller was told that the request was not.
+        // An `overloaded` refusal is remembered like an answer. Otherwise, a second copy could be
+        // handled after the overload, although the caller was told that the request was not
+        // handled.
         if (status == StatusCode::overloaded) {
             fail(now, id, status);
         } else {
@@ -81,8 +82,9 @@ StatusCode Responder::on_request(TimePoint now, Delivery request, const Arrival&
     return StatusCode::accepted;
 }
 
-// Returns whether the request is open or remembered. If this copy came on a connection, the answer
-// takes a connection too, even if it was sent before, because packets may not get through.
+// Returns whether the request is open or remembered. If this copy of the request came on a
+// connection, the answer takes a connection too, even if the answer was sent before, because
+// packets may not get through.
 bool Responder::is_known(TimePoint now, RequestId id, const Node& sender, const Arrival& arrival) {
     if (const auto open = open_.find(id); open != open_.end()) {
         open->second.is_on_connection |= arrival.record.has_value();
@@ -206,8 +208,8 @@ void Responder::on_deadline(TimePoint now) {
     memory_.on_deadline(now, [&](MessageId message_id) { return outbox_.has_any_up_to(message_id); });
 }
 
-// The member may have been declared dead by mistake. So we tell it that its queued requests are
-// dropped, and still answer those that a handler has.
+// The member may have been declared dead by mistake. So we tell the member that its queued requests
+// are dropped, and still answer the requests that have reached a handler.
 void Responder::on_gone(TimePoint now, const std::string& member) {
     const std::uint64_t sender = context_.hash(member);
     for (auto next = open_.lower_bound({sender, 0}); next != open_.end() && next->first.sender == sender;) {

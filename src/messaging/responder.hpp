@@ -23,14 +23,15 @@ public:
     // member's name, and could otherwise make us flood that member.
     static constexpr std::size_t refusals_per_second = 1'024;
 
-    // All outlive this object.
+    // `context`, `outbox` and `deliveries` must outlive this object.
     Responder(Context& context, Outbox& outbox, Deliveries& deliveries)
         : context_(context), outbox_(outbox), deliveries_(deliveries) {}
     void start(TimePoint now) { memory_.start(now); }
 
     // Queues the request for its handler, or refuses it.
     StatusCode on_request(TimePoint now, Delivery request, const Arrival& arrival);
-    // Passes a request from the queue to its handler, unless it has ended or is too late.
+    // Passes a request from the queue to its handler, unless the request has ended or has too
+    // little time left.
     void deliver(TimePoint now, Delivery request);
     // answer() and fail() ignore a request that is not open, since it may have expired meanwhile.
     void answer(TimePoint now, RequestId id, Outgoing reply);
@@ -85,7 +86,8 @@ private:
     Opens open_;
     std::size_t of_application_ = 0;  // open requests with Traffic::application
     DeadlineIndex<RequestId> expiries_;
-    AnswerMemory memory_{context_.limits.held_bytes / 8};  // as NodeLimits::held_bytes states
+    // The documentation of NodeLimits::held_bytes states this share.
+    AnswerMemory memory_{context_.limits.held_bytes / 8};
     RateLimit refusals_{refusals_per_second};
     bool is_draining_ = false;
     bool has_callers_ = false;

@@ -10,19 +10,23 @@
 
 namespace memberlist::messaging::socket_budget {
 
-// Of our own socket, in each direction. Gossip, and the traffic that others start, need the rest.
+// How much of our own socket's buffer messages may use, in each direction. Gossip, and the traffic
+// that other members start, need the rest.
 inline constexpr std::size_t own_bytes = 192 << 10;
-// A link of 3 Mbit/s has sent that much after this time.
+// The time in which a link of 3 Mbit/s empties the part of the buffer that `own_bytes` allows.
 inline constexpr Duration drain_time = std::chrono::milliseconds(250);
 
-// About what the kernel charges for a packet: it rounds the memory up, and adds its own records.
+// Estimates how much of a socket's buffer a packet takes. The kernel rounds the memory up, and adds
+// its own records.
 constexpr std::size_t charge_for(std::size_t message_bytes) { return 1'024 + message_bytes * 5 / 4; }
-// The size of a reply is not known in advance.
+// The size of a reply is not known in advance, so each is charged as a full packet.
 inline constexpr std::size_t reply_charge = charge_for(1'400);
 
-// For our open requests to one member, whose socket has room for about ten such callers.
+// The most bytes in our open requests to one member. The member's socket has room for about ten
+// such callers.
 inline constexpr std::size_t requests_bytes = 16 << 10;
-// A smaller request counts as this large, and so does one that cannot be a packet.
+// The least that a request counts toward `requests_bytes`. A request that cannot travel in a packet
+// counts exactly this much.
 inline constexpr std::size_t request_bytes_min = 256;
 
 }  // namespace memberlist::messaging::socket_budget

@@ -21,15 +21,15 @@ namespace memberlist::messaging {
 // Classifies an incoming broadcast.
 enum class Novelty : std::uint8_t {
     news,      ///< Not received before.
-    repeated,  ///< Received before, as most are.
-    stale,     ///< Older than the window.
+    repeated,  ///< Received before. Gossip delivers most broadcasts several times.
+    stale,     ///< Older than the numbers that SeenNumbers remembers.
     replaced,  ///< Older than another broadcast with the same key, which arrived first.
 };
 
 // Recognizes repeated broadcasts of one sender.
 //
-// Remembers the last `window` numbers, as ranges. Older numbers are stale, so no broadcast
-// circulates forever. So are those below the newest `ranges_max` ranges.
+// Remembers which of the last `window` numbers have arrived, as ranges. Older numbers are stale, so
+// no broadcast circulates forever. Numbers below the newest `ranges_max` ranges are stale too.
 class SeenNumbers {
 public:
     static constexpr std::size_t window = 65'536;
@@ -49,7 +49,8 @@ private:
     std::uint64_t stale_up_to_ = 0;
 };
 
-// The queue key: sender, topic, and the application's key, or the number if there is none.
+// The name of a broadcast in the TopicQueue. It consists of the sender, the topic, and the
+// application's key or, without a key, the broadcast's number.
 std::string name_in_queue(const TopicEnvelope& envelope);
 
 class TopicBroadcasts {
@@ -104,7 +105,8 @@ private:
     std::size_t message_bytes_max_;
     std::uint64_t too_large_ = 0;
     NameTable<SeenNumbers> senders_;
-    std::map<std::string, Newest, std::less<>> newest_;  // by queue key; only broadcasts with a key
+    // The highest number received for each name_in_queue(). Only for broadcasts with a key.
+    std::map<std::string, Newest, std::less<>> newest_;
     // The keys of `newest_`, least recently broadcast first.
     Names use_;
 };

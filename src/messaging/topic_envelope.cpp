@@ -39,7 +39,7 @@ struct Head {
     std::uint64_t number = 0;
 };
 
-// nullopt: truncated, or of another version.
+// Returns nullopt if `message` has no envelope, is truncated, or is of another version.
 std::optional<Head> decode_head(BytesView message) {
     if (!has_topic_envelope(message) || message.size() < head_bytes || message[4] != version)
         return std::nullopt;
@@ -150,7 +150,8 @@ Bytes encode_preface(const Preface& preface) {
 }
 
 std::size_t preface_overhead(std::string_view sender, std::string_view addressee) {
-    constexpr std::size_t compound_bytes = 7;  // its type and count, two lengths, one more type
+    // The compound message's type and count, the lengths of its two parts, and one more type byte.
+    constexpr std::size_t compound_bytes = 7;
     return compound_bytes + head_bytes + preface_topic.size() + sender.size() + time_bytes + addressee.size();
 }
 

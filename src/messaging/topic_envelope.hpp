@@ -27,7 +27,7 @@ struct CallPart {
     bool is_answer() const { return role == reply || role == failure; }
 };
 
-// Holds views, valid as long as the bytes they were decoded from.
+// A decoded message. Its views are valid as long as the bytes that it was decoded from.
 struct TopicEnvelope {
     std::string_view topic;
     std::string_view sender;
@@ -56,32 +56,36 @@ void set_envelope_number(std::span<std::uint8_t> message, std::uint64_t number);
 // Bytes that the envelope adds to the payload.
 std::size_t topic_overhead(const TopicEnvelope& envelope);
 
-// The time for which a caller will wait, in eight bytes. Reading fails if it is implausible.
+// Write and read, in eight bytes, the time for which a caller will still wait. Reading fails if the
+// time is negative or implausibly long.
 void append_time_left(std::optional<Duration> time_left, Bytes& out);
 bool read_time_left(BytesView bytes, std::optional<Duration>& time_left);
 
-// Precedes a message in its packet. It has the form of a reply that nobody waits for, so a member
-// that has been rolled back ignores it, and still gets the message.
+// Precedes a message in its packet, and names the message's addressee. A preface is encoded as a
+// reply that nobody waits for, so a member that has been rolled back to a release without prefaces
+// ignores the preface, and still gets the message.
 struct Preface {
     std::string_view sender;
     std::string_view addressee;
-    std::size_t message_bytes = 0;  // at least 1
+    std::size_t message_bytes = 0;  // the size of the message that follows; at least 1
     std::optional<Duration> time_left{};
 };
 
-// nullopt: not a preface, or malformed.
+// Returns nullopt if `message` is not a preface, or is malformed.
 std::optional<Preface> decode_preface(BytesView message);
 Bytes encode_preface(const Preface& preface);
 // What a preface adds to a packet at most, with the header of the compound message.
 std::size_t preface_overhead(std::string_view sender, std::string_view addressee);
 
-// Asks a member for the highest number that it has received from `sender`, or answers.
+// Either a question for the highest broadcast number that the addressee has received from `sender`,
+// or the answer to such a question.
 struct NumberMessage {
-    std::string_view sender;               // valid as long as the bytes it was decoded from
-    std::optional<std::uint64_t> highest;  // in an answer; 0: none
+    std::string_view sender;  // valid as long as the bytes it was decoded from
+    // Set only in an answer. 0 if no broadcast has been received.
+    std::optional<std::uint64_t> highest;
 };
 
-// nullopt: not such a message, or malformed.
+// Returns nullopt if `message` is not a NumberMessage, or is malformed.
 std::optional<NumberMessage> decode_number_message(BytesView message);
 
 Bytes encode_number_message(const NumberMessage& message);

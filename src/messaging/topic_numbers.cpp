@@ -71,11 +71,12 @@ bool TopicNumbers::answer(TimePoint now, std::string_view member) {
 void TopicNumbers::continue_from(const NumberMessage& answer) {
     const bool was_asked = asked_.erase(std::string(answer.sender)) != 0;
     if (was_asked && asked_.empty()) is_waiting_ = false;
-    // A number close to the highest plausible one would make others refuse our next broadcasts.
+    // Ignore a number close to highest_plausible(). Continuing from there would make the other
+    // members refuse our next broadcasts.
     const std::uint64_t limit = context_.time_of_day() + in_microseconds(std::chrono::hours(12));
     if (*answer.highest <= last_ || *answer.highest > limit) return;
-    // Anybody can send an answer that we did not ask for. So we take one only if we have broadcast,
-    // and only once until the limits are renewed.
+    // Anybody can send an answer that we did not ask for. So we accept such an answer only if we
+    // have broadcast, and only once until the limits are renewed.
     if (!was_asked && (!has_broadcast_ || !std::exchange(accepts_unasked_, false))) return;
     last_ = *answer.highest;
     context_.telemetry.log.warn(

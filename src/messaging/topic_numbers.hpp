@@ -35,18 +35,19 @@ public:
     // on its clock.
     static constexpr std::size_t answers_per_second = 1'024;
 
-    // All outlive this object.
+    // `context`, `outbox` and `broadcasts` must outlive this object.
     TopicNumbers(Context& context, Outbox& outbox, const TopicBroadcasts& broadcasts)
         : context_(context), outbox_(outbox), broadcasts_(broadcasts), last_(context.time_of_day()) {}
 
-    // Any thread. From the first call on, members are asked when they join.
+    // Notes that the application uses topics. From the first call on, the first members that we
+    // meet are asked for our highest number. Any thread may call it.
     void note_use() { is_used_ = true; }
     // From now on, neither questions nor answers are sent.
     void mute() { is_muted_ = true; }
     bool is_muted() const { return is_muted_; }
-    // We have a broadcast that will need a number.
+    // Call it when a broadcast of ours is queued, and will need a number.
     void on_broadcast(TimePoint now);
-    // Whether next() may be called. Before that, answers may still raise our numbers.
+    // Whether next() may be called. Until then, the members' answers may still raise our numbers.
     bool are_settled() const { return !is_waiting_; }
     std::uint64_t next() { return ++last_; }
     std::uint64_t last() const { return last_; }
@@ -57,7 +58,8 @@ public:
     void on_joined(TimePoint now, const std::string& member);
     // A broadcast of this member was dropped because its number is too low.
     void on_stale(TimePoint now, std::string_view member) { answer(now, member); }
-    // Returns false if the message is a question beyond the limit, which is not answered.
+    // Handles a question or an answer. Returns false for a question that is not answered because of
+    // the limits at `answers_per_second`.
     bool on_message(TimePoint now, const NumberMessage& message);
     // Stops waiting for answers that are overdue, and renews the limits. Call it after each step.
     void expire(TimePoint now);
@@ -79,10 +81,14 @@ private:
     unsigned members_to_meet_ = 3;
     std::vector<std::string> to_ask_;
     std::set<std::string> asked_;  // members whose answer is outstanding
-    bool is_waiting_ = true;       // for the first members and their answers
+    // Whether our broadcasts still wait for the first members and their answers.
+    bool is_waiting_ = true;
     std::optional<TimePoint> answers_due_;
-    std::set<std::string, std::less<>> answered_;  // members; cleared at each renewal
-    bool accepts_unasked_ = true;                  // one unasked answer per renewal
+    // The members that we have answered since expire() last renewed the limits.
+    std::set<std::string, std::less<>> answered_;
+    // Whether an answer that we did not ask for may still be accepted. One is, until expire()
+    // renews the limits.
+    bool accepts_unasked_ = true;
     RateLimit renewals_{1};
 };
 

@@ -23,11 +23,11 @@ namespace memberlist::messaging {
 
 class TopicQueue {
 public:
-    // The transmits that every message should get. One goes to the next member in the ring of
-    // core::Gossip. The others make the spread quick, and bridge losses.
+    // How often every message should be sent. One of these transmits goes to the next member in the
+    // ring of core::Gossip. The others spread the message faster, and make up for lost packets.
     static constexpr std::uint32_t owed_transmits = 3;
     // After this many newer messages, a message is no longer repeated. Every receiver remembers at
-    // least 1,024 numbers of a sender, so none takes a repeat for stale.
+    // least 1,024 numbers of a sender, so no receiver mistakes a repeat for a stale broadcast.
     static constexpr std::uint64_t repeated_max = 512;
     // The limit on the bytes of all queued messages and their names.
     static constexpr std::size_t bytes_max = 2 << 20;
@@ -37,15 +37,15 @@ public:
     // Replaces the message of the same name. take_finished() reports `waiter` when the new message
     // has left the queue.
     void add(TimePoint now, const std::string& name, BytesView message, std::optional<OpId> waiter = {});
-    // Appends the messages for a packet with `room` bytes, of which each takes `overhead` more than
-    // its size. Removes those that have been sent `transmit_limit` times.
+    // Appends the messages for a packet with `room` bytes, in which each message takes `overhead`
+    // bytes more than its size. Removes the messages that have been sent `transmit_limit` times.
     void take(std::size_t overhead, std::size_t room, std::uint32_t transmit_limit, std::vector<Bytes>& out);
     void take_finished(std::vector<OpId>& out);
 
     std::size_t size() const { return items_.size(); }
-    // When the oldest owed message was added.
+    // When the oldest message that still lacks its `owed_transmits` was added.
     std::optional<TimePoint> owes_since() const;
-    // Owed messages for which the queue had no room.
+    // How many messages a full queue has dropped before they had their `owed_transmits`.
     std::uint64_t dropped() const { return dropped_; }
 
 private:
@@ -69,7 +69,7 @@ private:
 
     std::size_t messages_max_;
     Items items_;
-    Places places_;  // by name
+    Places places_;  // each message's key in `items_`, by the message's name
     std::vector<OpId> finished_;
     std::size_t bytes_ = 0;
     std::uint64_t last_serial_ = 0;
