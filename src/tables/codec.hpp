@@ -14,7 +14,8 @@ namespace memberlist::tables {
 
 inline constexpr std::size_t name_bytes_max = 128;
 inline constexpr std::size_t key_bytes_max = 1'024;
-// The limit lets a map and its tombstones fit one reply, so no replica is ever half updated.
+// The largest size of one writer's map. A map and its tombstones then fit one reply, so no replica
+// is ever half updated.
 inline constexpr std::size_t map_bytes_max = std::size_t{16} << 20;
 inline constexpr std::size_t sections_max = 65'536;
 
@@ -29,9 +30,10 @@ struct Record {
 };
 
 void append_record(const Record& record, Bytes& out);
-// Removes the first record from `records`. nullopt: there is no whole one.
+// Removes the first record from `records` and returns it. Returns nullopt if `records` does not
+// begin with a complete record.
 std::optional<Record> take_record(BytesView& records);
-// The key of the first record, which must be whole.
+// The key of the first record in `records`. That record must be complete.
 inline std::string_view first_key_of(BytesView records) {
     return as_text(
         records.subspan(Record::head_bytes, wire::read_u16(records.subspan(sizeof(Record::version)))));

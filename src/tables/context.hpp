@@ -1,4 +1,5 @@
-// Context: what all parts of one table share, and Outputs: what they ask of the node.
+// Context: the state that all parts of one table share. Outputs: what those parts ask the node to
+// do.
 #pragma once
 
 #include <string>
@@ -31,20 +32,23 @@ struct Outputs {
 
     std::vector<Send> sends;
     std::vector<EndedSync> ended_syncs;
-    std::optional<std::string> why_stuck;  // set once each time the table gets unable to catch up
+    // Why the table cannot catch up. Set only in the turn in which the table gets stuck.
+    std::optional<std::string> why_stuck;
     std::uint64_t failed_pulls = 0;
-    std::vector<std::string> omitted;  // members whose maps have ceased to fit
+    // The members whose maps no longer fit TableLimits::total_bytes.
+    std::vector<std::string> omitted;
     std::vector<std::string> malformed_senders;
 };
 
 struct Timing {
-    Duration round{};           // between rounds of news, and between waves of compares
-    Duration compare{};         // between the periodic compares that repair lost news
+    Duration round{};           // the time between rounds of news, and between waves of compares
+    Duration compare{};         // the time between the periodic compares that repair lost news
     Duration answer_timeout{};  // how long we wait for a member before we ask another
     Duration pull_timeout{};    // the limit up to which the timeout of a pull doubles
 };
 
-// What the node knows of its members, for all of its tables. See Inquiries.
+// What the node knows about which members ignore requests. All tables of the node share this
+// knowledge; see Inquiries.
 struct MemberKnowledge {
     virtual ~MemberKnowledge() = default;
 
@@ -60,7 +64,8 @@ struct Context {
     Timing timing;
     std::size_t packet_bytes = 0;  // the largest payload that fits a packet
     Rng rng;
-    MemberKnowledge* knowledge = nullptr;  // outlives the table; null if no node shares any
+    // Must outlive the table. Null if the table shares no knowledge with other tables.
+    MemberKnowledge* knowledge = nullptr;
     DisputedMembers disputed{};
     Outputs out{};
     LogicalTime logical_time = 0;

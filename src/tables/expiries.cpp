@@ -11,8 +11,8 @@ Result<void> check_ttl(Duration ttl) {
 }
 
 Result<void> Expiries::set_after(Write write, std::string_view key, std::optional<TimePoint> end) {
-    // The expiry is allocated before the write. If memory ran out after it, the entry would stay
-    // forever.
+    // The expiry is allocated before the write. If memory ran out after the write, the entry would
+    // never expire.
     Expiries added;
     if (end) {
         const auto entry = added.by_time_.emplace(*end, key);

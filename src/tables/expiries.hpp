@@ -1,4 +1,4 @@
-// Expiries: when those of our own entries end that have a time to live.
+// Expiries: the times at which our own entries with a time to live expire.
 //
 // Only the writer knows these times, and it erases the entries itself, so no clocks are compared.
 // Holds at most one time per entry. Not thread-safe.
@@ -17,15 +17,16 @@
 
 namespace memberlist::tables {
 
-// Error: `invalid_argument`.
+// Fails with `invalid_argument` unless `ttl` is between a millisecond and a year.
 Result<void> check_ttl(Duration ttl);
 
 class Expiries {
 public:
     using Write = FunctionRef<Result<void>()>;
 
-    // Calls `write`. If that succeeds, `key` expires at `end` from now on, or never. If it fails,
-    // or memory runs out, the entry and its expiry both stay as they were.
+    // Calls `write`. If the write succeeds, `key` will expire at `end`, or never if there is no
+    // `end`. If the write fails, or memory runs out, the entry and its expiry both stay as they
+    // were.
     Result<void> set_after(Write write, std::string_view key, std::optional<TimePoint> end);
     // The key that expired first, if any has.
     std::optional<std::string> first_due(TimePoint now) const;

@@ -37,8 +37,8 @@ Inquiries::Stage Inquiries::begin(TimePoint now, const std::string& member) {
         if (node->is_under_inquiry(member)) return Following{now + context_.timing.round};
         if (node->ignores_requests(member)) partners_.note_ignoring(member);
     }
-    // The member's standing is decided. A sync may be waiting for that, so the deadline `now` makes
-    // the table advance again at once.
+    // We now know whether the member holds the table. A sync may be waiting for that, so we return
+    // the deadline `now`, which makes the table advance again at once.
     if (!partners_.is_in_doubt(member)) return Waiting{now};
     return FirstPing{.ping = send_ping(member), .sent = now};
 }
@@ -59,7 +59,9 @@ void Inquiries::on_ping_over(TimePoint now, const std::string& member, LogicalTi
         if (presence == Presence::acks) {
             stage = Questioning{send_questions(member)};
         } else {
-            stage = Waiting{first->sent + first_wait()};  // no busy loop if pings fail at once
+            // Count the pause from the ping's start, so that pings that fail at once cause no busy
+            // loop.
+            stage = Waiting{first->sent + first_wait()};
         }
     } else if (auto* const last = std::get_if<LastPing>(&stage);
                last != nullptr && last->ping.is_decided_by(ping, presence)) {
@@ -67,12 +69,12 @@ void Inquiries::on_ping_over(TimePoint now, const std::string& member, LogicalTi
             partners_.note_ignoring(member);
             if (context_.knowledge != nullptr) context_.knowledge->note_requests_ignored(member);
         }
-        stage = Waiting{now};  // begins anew if the member is still in doubt
+        stage = Waiting{now};  // A new inquiry begins if the member is still in doubt.
     }
 }
 
-// Only a timeout suggests that the member ignores requests. Any other result means that it has
-// replied, or that the question never left.
+// Only a timeout suggests that the member ignores requests. Any other result means that the member
+// has replied, or that the question was never sent.
 void Inquiries::on_question_over(TimePoint now, const std::string& member, LogicalTime question,
                                  bool has_timed_out) {
     const auto found = inquiries_.find(member);
@@ -103,8 +105,9 @@ Inquiries::Ping Inquiries::send_ping(const std::string& member) {
     return ping;
 }
 
-// A question is a pull that names no map. Its answer has two bytes, and so passes wherever an ack
-// does. The stream gets through where packets are lost, and the packets where TCP is blocked.
+// Sends one question on a stream and two in packets: the stream gets through where packets are
+// lost, and the packets where TCP is blocked. A question is a pull that names no map. Its answer
+// has only two bytes, and so gets through wherever an ack does.
 LogicalTime Inquiries::send_questions(const std::string& member) {
     using Send = Outputs::Send;
     for (const Send::Kind kind : {Send::stream_request, Send::plain_request, Send::plain_request}) {

@@ -1,6 +1,6 @@
-// Inquiries: tell a member that reads no requests, as a plain Go member, from one that is cut off,
-// paused or unlucky with its packets. Both are silent, but only the first is sure to lack the
-// table.
+// Inquiries: find out whether a silent member ignores all requests, as a plain Go member does, or
+// is only cut off, paused or losing packets. Only a member that ignores requests is sure to lack
+// the table.
 //
 // An inquiry sends small requests, the questions, between two pings. If both pings are acked, the
 // member was there to hear the questions. The pings also introduce us, because a member that has
@@ -29,10 +29,11 @@ enum class Presence : std::uint8_t {
 
 class Inquiries {
 public:
-    // `context` and `partners` outlive this object.
+    // `context` and `partners` must outlive this object.
     Inquiries(Context& context, Partners& partners) : context_(context), partners_(partners) {}
 
-    // A compare has gone to the member. Begins an inquiry if the member is in doubt and has none.
+    // Call it when a compare has been sent to the member. Begins an inquiry if
+    // Partners::is_in_doubt() holds for the member, and it has no inquiry yet.
     void on_asked(TimePoint now, const std::string& member);
     void forget(const std::string& member) { inquiries_.erase(member); }
     void on_ping_over(TimePoint now, const std::string& member, LogicalTime ping, Presence presence);
@@ -49,17 +50,19 @@ private:
     struct Waiting {
         TimePoint until;
     };
-    // Another table is inquiring. Its result counts even if our compare has timed out by then.
+    // Another table of this node is inquiring about the member. We adopt that table's result, even
+    // if our own compare has timed out by then.
     struct Following {
         TimePoint next_look;
     };
-    // Each ping goes out in copies with one id, so that a lost packet does not void an inquiry.
+    // Each ping is sent several times under one id, so that one lost packet does not spoil an
+    // inquiry.
     struct Ping {
         LogicalTime id = 0;
         int open_copies = 0;
 
-        // Counts the result of one copy. Returns whether that decides this ping: the member has
-        // shown itself, or all copies have failed. Copies of other pings are ignored.
+        // Counts the result of one copy. Returns whether the ping is now decided, because the
+        // member has responded or all copies have failed. Copies of other pings are ignored.
         bool is_decided_by(LogicalTime copy, Presence presence) {
             MEMBERLIST_ASSERT(open_copies > 0);
             return copy == id && (presence != Presence::silent || --open_copies == 0);

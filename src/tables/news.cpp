@@ -23,9 +23,10 @@ void News::send_due(TimePoint now) {
     }
 }
 
-// Returns the packets of one round: the fresh changes, and those of the last round again in case
-// they were lost. Steady writes go without these costly repeats, because a writer's next change
-// soon reveals a loss. After a short burst, no change follows, so its repeats are needed.
+// Returns the packets of one round: the fresh changes, and the last round's changes again in case
+// they were lost. Under steady writes these costly repeats are left out, because a writer's next
+// change soon reveals a loss. After a short burst no further change follows, so the repeats are
+// needed.
 std::vector<Bytes> News::take_round() {
     constexpr std::uint64_t burst_rounds_max = 20;
     const Versions repeated = std::exchange(sent_once_, fresh_);
@@ -36,8 +37,8 @@ std::vector<Bytes> News::take_round() {
     return pack(sent_once_);
 }
 
-// Packs our own change first, and then those of the writers that follow us by name. If not all
-// changes fit, each member thus leaves out different ones.
+// Packs our own change first, and then the changes of the writers that follow us by name. If not
+// all changes fit, each member thus leaves out different changes.
 std::vector<Bytes> News::pack(const Versions& changes) {
     constexpr std::size_t packets_max = 4;
     const Bytes start = begin_message(Message::news);

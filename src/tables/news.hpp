@@ -1,5 +1,6 @@
-// News: passes changes on to other holders, each in up to two rounds. A round has a few packets;
-// what does not fit is left to the compares. Not thread-safe.
+// News: passes changes on to the other members that hold the table, each change in up to two
+// rounds. A round has a few packets. Changes that do not fit are found by the periodic compares.
+// Not thread-safe.
 //
 // A change is first in `fresh_`, after one round in `sent_once_`, and after the next forgotten.
 // What always holds: a round leaves no change fresh, so news ends when the changes do.
@@ -16,7 +17,8 @@ public:
     News(Context& context, const Replicas& replicas, Partners& partners)
         : context_(context), replicas_(replicas), partners_(partners) {}
 
-    // The writer's map has changed since `version`, which is 0 if its epoch is new or has ended.
+    // Notes that the writer's map has changed since `version`. `version` is 0 if the writer's epoch
+    // is new or has ended.
     void add(std::string_view writer, std::uint64_t version);
     void send_due(TimePoint now);
     TimePoint next_deadline() const {

@@ -9,14 +9,16 @@ namespace memberlist::tables {
 
 namespace {
 
-constexpr std::size_t sources_max = 32;  // members pulled from at once, not counting stalled ones
+// The most members that we pull from at once, not counting stalled pulls.
+constexpr std::size_t sources_max = 32;
 constexpr std::size_t maps_per_pull = 4'096;
 // We turn to other members if a source seems slower than 8 Mbit/s.
 constexpr Duration usual_time_per_byte = std::chrono::microseconds(1);
-// Overdue bytes count at 1 Mbit/s. The slow link may be our own, and then each further pull would
-// make all the others late.
+// The bytes of stalled pulls are assumed to arrive at 1 Mbit/s. The slow link may be our own, and
+// then each further pull would make all the others late.
 constexpr Duration slow_time_per_byte = std::chrono::microseconds(8);
-// We still take an answer at 0.5 Mbit/s, because its bytes would otherwise cross the link again.
+// A pull's timeout allows for a link of 0.5 Mbit/s, because the bytes of an answer that we give up
+// would have to cross the link again.
 constexpr Duration longest_time_per_byte = std::chrono::microseconds(16);
 
 Duration time_for(std::size_t bytes, Duration per_byte) {
@@ -32,7 +34,7 @@ std::optional<LogicalTime> Pulls::add(TimePoint now, std::string_view writer, Pe
     if (is_new) return std::nullopt;
     PendingPull& known = found->second;
     // Epochs are random, so only the writer can say which is current. Another member may have been
-    // cut off, and still name one that has ended.
+    // cut off, and still name an epoch that has ended.
     const bool is_overruled =
         known.is_epoch_from_writer && !pending.is_epoch_from_writer && pending.epoch != 0;
     const bool promises_more =
@@ -45,7 +47,8 @@ std::optional<LogicalTime> Pulls::add(TimePoint now, std::string_view writer, Pe
     known.noticed_at = std::min(known.noticed_at, dropped.noticed_at);
     known.is_news |= dropped.is_news;
     known.is_epoch_from_writer |= is_same_epoch && dropped.is_epoch_from_writer;
-    // A pull without an epoch fetches whatever the writer has, so it takes over any named version.
+    // A pull without an epoch fetches whatever the writer has, so it also covers the dropped pull's
+    // version.
     if (known.epoch == 0) known.version = std::max(known.version, dropped.version);
     if (!is_same_epoch && known.epoch != 0 && dropped.epoch != 0) return std::nullopt;
     if (dropped.answered_version > known.version) return dropped.noticed_at;
@@ -71,8 +74,8 @@ Pulls::Load Pulls::load_at(TimePoint now) const {
     return load;
 }
 
-// The estimated size of the answer, for pacing. A change that fits a packet counts as zero, so that
-// it never waits for large ones.
+// The estimated size of the answer to this pull, for pacing. A change that fits a packet counts as
+// zero, so that it never waits for large answers.
 std::size_t Pulls::bulk_bytes_of(const PendingPulls::value_type& entry) const {
     const auto& [writer, pending] = entry;
     const std::size_t bytes = replicas_.missing_bytes({.writer = writer,
@@ -82,8 +85,8 @@ std::size_t Pulls::bulk_bytes_of(const PendingPulls::value_type& entry) const {
     return bytes > context_.packet_bytes ? bytes : 0;
 }
 
-// The waiting pulls whose source is free. The oldest comes first, so that no busy writer starves
-// another, and a stalled pull is repeated last.
+// The waiting pulls whose source has no pull open. The oldest comes first, so that no busy writer
+// starves another, and a stalled pull is repeated last.
 std::vector<Pulls::PendingPulls::iterator> Pulls::oldest_first() {
     std::vector<PendingPulls::iterator> all;
     for (auto entry = waiting_.begin(); entry != waiting_.end(); ++entry) {

@@ -93,8 +93,8 @@ Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const 
     if (section.kind == Section::ended) return is_same_epoch ? Outcome::ask_writer : Outcome::ignored;
     if (replica.is_former(section.epoch) && !is_from_writer) return Outcome::ignored;
     if (is_from_writer && origin.pulled_epoch) replica.awaits_writer_until = TimePoint::min();
-    // The writer has just returned, and only its own answer counts. It is asked again, because our
-    // first pull from it may fail, or bring less than this section shows.
+    // The writer has just returned, and only its own answer counts. The writer is asked again,
+    // because our first pull from it may fail, or bring less than this section shows.
     if (now < replica.awaits_writer_until) return Outcome::ask_writer;
     if (!is_same_epoch) {
         const bool is_vouched = section.kind == Section::snapshot && origin.pulled_epoch == replica.epoch;

@@ -27,12 +27,12 @@ namespace memberlist::tables {
 
 class Replicas {
 public:
-    // Past this size, an answer gets only heads.
+    // Once an answer has reached this size, further maps get only a head section, without records.
     static constexpr std::size_t answer_bytes = std::size_t{1} << 20;
 
     struct Origin {
         std::string_view sender;
-        // The epoch in our pull, if the section answers one.
+        // If the section answers a pull of ours: the epoch that we named in that pull.
         std::optional<std::uint64_t> pulled_epoch;
     };
     enum class Outcome : std::uint8_t { ignored, known, changed, lacking, ask_writer };
@@ -44,10 +44,12 @@ public:
     Result<void> write(std::string_view key, std::optional<std::string_view> value);
     // Applies a received section if the rules allow it. Its writer must be another member.
     Outcome accept(TimePoint now, const Section& section, const Origin& origin);
-    // The writer no longer has the table. Returns false unless `epoch` was its current one.
+    // Ends the writer's epoch, because the writer no longer has the table. Does nothing, and
+    // returns false, unless `epoch` is the writer's current epoch.
     bool end_epoch(std::string_view writer, std::uint64_t epoch);
     void on_gone(TimePoint now, const std::string& writer);
-    // Returns whether the writer had a map, which it now has to confirm.
+    // Call it when the writer joins again. Returns whether it had a map before, which the caller
+    // should then pull from the writer itself.
     bool on_return(TimePoint now, const std::string& writer);
     void expire(TimePoint now);
 
@@ -63,7 +65,9 @@ public:
     Bytes compare() const;
     void answer_compare(std::span<const std::uint64_t> theirs, Bytes& out) const;
     void answer_pull(const Section& position, Bytes& out) const;
-    // Appends a section of about `bytes_max` at most for a replica at `version`, or nothing.
+    // Appends the section that brings a replica at `version` up to date, or only the map's head if
+    // that would exceed about `bytes_max`. Appends nothing if there is nothing to say about the
+    // map.
     void append_news(std::string_view writer, std::uint64_t version, std::size_t bytes_max, Bytes& out) const;
     // What the application sees. Returns the same object until something changes.
     const std::shared_ptr<const View>& view();
@@ -71,7 +75,8 @@ public:
 private:
     struct Replica {
         std::uint64_t epoch = 0;
-        std::uint64_t version = 0;  // kept without the map, so that no older version is accepted
+        // Stays set when the map is freed, so that no older version is accepted.
+        std::uint64_t version = 0;
         SharedMap map;
         std::vector<std::uint64_t> former_epochs;
         std::optional<TimePoint> hidden_since;
@@ -98,9 +103,9 @@ private:
     std::map<std::string, Replica, std::less<>> replicas_;
     Replica& own_;
     ByTime hidden_;
-    ByTime dropped_;  // hidden, and without their maps
+    ByTime dropped_;  // the hidden replicas whose maps have been freed
     std::size_t bytes_ = 0;
-    std::shared_ptr<const View> view_;  // null after a change
+    std::shared_ptr<const View> view_;  // the cached result of view(); null after a change
 };
 
 }  // namespace memberlist::tables

@@ -66,8 +66,9 @@ std::optional<Bytes> Replicator::on_request(TimePoint now, const std::string& se
 }
 
 // Whether our answer is marked as settled, which lets the asker's sync skip members that it cannot
-// reach. So we must know of no holder whose map our answer would leave out. If we list nobody but
-// the asker, its other members are from a cluster that we have not met.
+// reach. So we must know of no holder whose map our answer would leave out. If the asker is the
+// only other member that we know, the asker's other members are from a cluster that we have not
+// met.
 bool Replicator::can_speak_for_others(const std::string& asker) {
     return partners_.has_other_than(asker) && syncs_.is_caught_up() && !partners_.is_searching() &&
            !pulls_.is_far_behind(asker) && replicas_.view()->omitted.empty();
@@ -102,8 +103,8 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply) {
     accept_or_pull(now, reply.sender, *reply.answer);
     // A settled answer names all holders, so the other members need no compare. We rely on that
     // only while catching up: a member that we meet later may come from another cluster, of which
-    // this holder knows nothing. So may the members of a seed that had not answered when the
-    // compare left.
+    // this holder knows nothing. For the same reason, we must have joined our seeds before the
+    // compare was sent.
     if (is_settled && !syncs_.is_caught_up() && syncs_.was_node_ready_at(reply.request))
         partners_.note_all_named(now, reply.sender);
     partners_.on_compared(now, compare, is_settled ? Answer::settled : Answer::unsettled);
@@ -112,9 +113,9 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply) {
         syncs_.on_unlisted_writer(now);
 }
 
-// Whether the section shows entries of a member that gossip has yet to tell us about. If we
-// remember its epoch, we have seen that member go instead. A disputed writer counts even with an
-// empty map, because it may have entries that the sender has not heard of.
+// Whether the section shows entries of a writer that gossip has yet to tell us about. If we
+// remember the section's epoch, the writer is not new, but has failed or left. A disputed writer
+// counts even with an empty map, because it may have entries that the sender has not heard of.
 bool Replicator::is_of_unlisted_writer(const Section& section) const {
     const bool may_have_entries = section.map_bytes > 0 || context_.disputed.contains(section.writer);
     return section.kind != Section::ended && may_have_entries && section.writer != context_.self &&
@@ -143,7 +144,8 @@ void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
     ++context_.out.failed_pulls;
 }
 
-// Returns false if the section does not meet the pending pull, and no further pull would.
+// Applies a section from the answer to a pull, and queues another pull if that may help. Returns
+// false if the section does not supply what `pending` asked for, and no further pull would.
 bool Replicator::take_pulled(TimePoint now, const Reply& reply, const Section& section,
                              const Pulls::PendingPull& pending) {
     if (accept(now, section, {reply.sender, pending.pulled_epoch}, pending.is_news) != Outcome::lacking)
@@ -184,8 +186,9 @@ Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas
     return outcome;
 }
 
-// Applies each section, or pulls what it shows us to lack. Changes from answers are not passed on
-// as news: the other members have them already, and a newcomer would gossip the whole table.
+// Applies each section, or pulls the map if the section only shows that we lack a version. Changes
+// from answers are not passed on as news: the other members have them already, and a newcomer would
+// gossip the whole table.
 void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const Message& message) {
     const bool is_news = message.type < Message::answer;
     for (const Section& section : message.sections) {
@@ -196,7 +199,8 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
                                  {sender, section.epoch, section.version, is_news, ++context_.logical_time,
                                   section.map_bytes});
         if (outcome == Outcome::ask_writer) {
-            // The sender has no map of an epoch that has ended, whatever version it names.
+            // If the section says that an epoch has ended, there is no version to wait for,
+            // whatever version it names.
             const std::uint64_t version = section.kind == Section::ended ? 0 : section.version;
             dropped = pulls_.add(now, section.writer,
                                  {std::string(section.writer), 0, version, is_news, ++context_.logical_time});

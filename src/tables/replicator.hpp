@@ -1,8 +1,8 @@
 // Replicator: one table as a state machine, without sockets, threads or a clock.
 //
-// The shell reports inputs as they come. After them, and when next_deadline() has passed, it calls
-// advance() and performs the outputs. Each request ends with one on_reply(), and each ping with
-// one on_ping_over(). Not thread-safe.
+// The owner (api/running_table) reports inputs as they come. After them, and when next_deadline()
+// has passed, the owner calls advance() and performs the outputs. Each request ends with one
+// on_reply(), and each ping with one on_ping_over(). Not thread-safe.
 #pragma once
 
 #include <set>
@@ -21,7 +21,8 @@ public:
     Replicator& operator=(const Replicator&) = delete;
 
     // --- what the application wants ---
-    // Without a value, erases the key. With an `end`, the entry is erased then. See Table::set().
+    // Sets `key` to `value`, or erases the key if there is no value. With an `end`, the entry is
+    // erased at that time. See Table::set().
     Result<void> write(std::string_view key, std::optional<std::string_view> value,
                        std::optional<TimePoint> end = {});
     const std::shared_ptr<const View>& view() { return replicas_.view(); }
@@ -54,7 +55,8 @@ private:
         std::error_code error;
         std::optional<Message> answer;
         bool is_cut = false;
-        std::uint64_t asked_epoch = 0;  // see `asked_epochs_`
+        // the sender's epoch, as we knew it when we sent the request
+        std::uint64_t asked_epoch = 0;
 
         bool is_refusal() const { return error == Errc::unhandled_topic; }
     };
@@ -83,8 +85,9 @@ private:
     News news_{context_, replicas_, partners_};
     Inquiries inquiries_{context_, partners_};
     Syncs syncs_{context_, partners_, pulls_, replicas_};
-    std::set<LogicalTime> compares_;  // the open ones
-    // All open requests, each with the epoch that we remembered for its member when it left.
+    std::set<LogicalTime> compares_;  // the ids of the open compares
+    // All open requests by id, each with the asked member's epoch as we knew it when we sent the
+    // request.
     std::map<LogicalTime, std::uint64_t> asked_epochs_;
     bool is_stuck_ = false;  // see Outputs::why_stuck
 };

@@ -1,5 +1,6 @@
-// Standing: what we know about whether a member holds the table. need_of(): what a sync makes of
-// that. docs/internals/tables.md has both, under "Finding the holders" and "Syncing".
+// Standing: what we know about whether a member holds the table. need_of(): what a sync needs from
+// a member with that standing. docs/internals/tables.md describes both, under "Finding the holders"
+// and "Syncing".
 #pragma once
 
 #include <variant>
@@ -19,11 +20,11 @@ struct Refusing {};
 // The member acks pings, but reads no requests, like a plain Go member. See Inquiries.
 struct Ignoring {};
 // The member was missing from a settled answer, in which a holder that is caught up names all
-// holders. That spares a newcomer from asking every plain Go member, but counts only as long as
-// some holder gives settled answers.
+// holders. This standing spares a newcomer from asking every plain Go member, but counts only as
+// long as some holder gives settled answers.
 struct Unnamed {
-    // A sync waits until then for the member's own answer, because the holder may be cut off from
-    // it.
+    // Until this time, a sync waits for the member's own answer, because the holder may be cut off
+    // from the member.
     TimePoint awaited_until;
 };
 
@@ -40,8 +41,8 @@ using Arrival = std::variant<FromTheStart, JoinedAt>;
 struct Evidence {
     Standing standing = Unknown{};
     Arrival arrival = FromTheStart{};
-    LogicalTime answered = 0;  // the last compare that it has answered
-    LogicalTime failed = 0;    // when a compare with it last ended without an answer
+    LogicalTime answered = 0;  // the id of the last compare that the member has answered
+    LogicalTime failed = 0;    // when a compare with the member last ended without an answer
 
     template <class Kind>
     bool is() const {
@@ -52,16 +53,18 @@ struct Evidence {
 // One attempt of a sync to hear from the members.
 struct Poll {
     LogicalTime begun = 0;
-    TimePoint skips_from{};  // from then on, the sync may skip silent members
+    TimePoint skips_from{};  // from this time on, the sync may skip silent members
 };
 
 enum class Need : std::uint8_t {
     nothing,
-    its_answer,  // the sync asks the member, and waits for it
-    waiting,     // the sync waits without asking, because a holder is expected to speak for it
+    its_answer,  // the sync asks the member, and waits for the answer
+    // The sync waits without asking, because a holder is expected to tell us about the member.
+    waiting,
 };
 
-// `last_settled`: the last compare that got a settled answer, from any member.
+// What the poll still needs from this member. `last_settled` is the id of the last compare that got
+// a settled answer, from any member.
 Need need_of(const Evidence& member, const Poll& poll, LogicalTime last_settled, TimePoint now);
 
 }  // namespace memberlist::tables

@@ -58,7 +58,8 @@ void Syncs::fail_all(const Error& why) {
     });
 }
 
-// What the table has found while its node was alone says nothing about the cluster.
+// When the first other member appears, the table's own sync starts over. A sync that ran while the
+// node was alone says nothing about the cluster.
 void Syncs::on_joined() {
     if (!std::exchange(has_met_a_member_, true)) syncs_[the_table] = {};
 }
@@ -79,8 +80,8 @@ void Syncs::on_answer_unused(TimePoint now, LogicalTime named) {
 }
 
 // An answer has entries of a writer that is not in our member list. Gossip should soon tell us that
-// it has joined, or tell the sender that it has gone, so young syncs poll again. Older ones take
-// the writer to be outside the cluster, or they might never end.
+// the writer has joined, or tell the answer's sender that the writer has gone, so young syncs poll
+// again. Older syncs take the writer to be outside the cluster, or they might never end.
 void Syncs::on_unlisted_writer(TimePoint now) {
     for (auto& [caller, sync] : syncs_) {
         if (now < sync.first_poll + context_.timing.answer_timeout) restart(now, sync);

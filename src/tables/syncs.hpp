@@ -1,7 +1,7 @@
 // Syncs: the syncs under way, and whether the table is caught up.
 //
-// The table has a sync of its own until it is caught up, so that it gets there whether or not the
-// application asks. Not thread-safe.
+// The table runs a sync of its own until it is caught up, so it catches up whether or not the
+// application asks for a sync. Not thread-safe.
 //
 // A sync asks the members which versions they have, and fetches what we lack. Its stages are:
 //   AwaitingJoin -> Poll     when the node is ready, that is, has joined its seeds
@@ -42,9 +42,9 @@ public:
     void on_joined();
     // A pull has not brought what a sync may be waiting for.
     void on_pull_failed(TimePoint now);
-    // An answer has named a version that no pull will fetch.
+    // An answer has named a version that no pull will fetch. `named` is when it did.
     void on_answer_unused(TimePoint now, LogicalTime named);
-    // An answer has named the entries of a writer that we do not list.
+    // An answer has named the entries of a writer that is not in our member list.
     void on_unlisted_writer(TimePoint now);
 
     void advance(TimePoint now);
@@ -53,13 +53,15 @@ public:
     std::vector<Poll> polls() const;
     bool is_node_ready() const { return ready_since_.has_value(); }
     bool is_caught_up() const { return !syncs_.contains(the_table); }
-    // What keeps the table from catching up, if that has lasted too long to be chance.
+    // Describes what keeps the table from catching up, if the delay has lasted too long to be
+    // chance.
     std::optional<std::string> lasting_obstacle(TimePoint now) const;
 
 private:
     // The node has no member list yet, so nobody's silence or absence means anything.
     struct AwaitingJoin {};
-    // The members have said what they have. We fetch what we knew to lack at `up_to`.
+    // The members have said which versions they have. We fetch the versions whose absence we had
+    // noticed by the time `up_to`.
     struct Pulling {
         LogicalTime up_to = 0;
     };

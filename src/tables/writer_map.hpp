@@ -1,8 +1,8 @@
 // WriterMap: one member's entries at one version. Immutable, so any thread may read it.
 //
-// The records are kept as they travel, in blocks of a few kilobytes. A changed map shares the
-// untouched blocks with its predecessor, which makes snapshots free and their comparison quick.
-// A lookup is a binary search, for which each block has an index of two bytes per record.
+// The records are kept in their wire format, in blocks of a few kilobytes. A changed map shares the
+// untouched blocks with its predecessor, which makes snapshots free and their comparison quick. A
+// lookup is a binary search, for which each block has an index of two bytes per record.
 #pragma once
 
 #include <memory>
@@ -22,7 +22,8 @@ public:
     WriterMap(std::string_view writer, std::uint64_t epoch, std::uint64_t floor = 0)
         : writer_(writer), epoch_(epoch), floor_(floor) {}
 
-    // Returns the map in which `records`, which are valid and sorted, replace those of their keys.
+    // Returns a copy of this map at `version`, in which each of `records` replaces the record with
+    // the same key. `records` must be valid and sorted by key.
     WriterMap with(BytesView records, std::uint64_t version) const;
 
     const std::string& writer() const { return writer_; }
@@ -45,8 +46,8 @@ public:
     Section head() const {
         return {.writer = writer_, .epoch = epoch_, .version = version_, .map_bytes = bytes()};
     }
-    // Appends what a replica of this epoch at `version` lacks; 0 stands for no replica. If that has
-    // more than `bytes_max` bytes of records, appends the head.
+    // Appends a section with the records that a replica of this epoch at `version` lacks. Version 0
+    // stands for no replica. If the records exceed `bytes_max`, appends only the map's head.
     void append_since(std::uint64_t version, std::size_t bytes_max, Bytes& out) const;
 
 private:
@@ -80,7 +81,7 @@ struct View {
     std::vector<std::string> omitted;
 
     std::size_t entries() const;
-    std::size_t stored_bytes() const;  // with the tombstones
+    std::size_t stored_bytes() const;  // the bytes of all entries and tombstones
     // The writer's map, or null if the view has none.
     const WriterMap* find(std::string_view writer) const;
     // Visits the maps that differ. A missing map counts as an empty one.
