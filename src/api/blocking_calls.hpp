@@ -1,10 +1,10 @@
 // How a thread waits for an operation of a node.
 //
-// The node itself ends an operation at its timeout. But it stands still while a callback waits for
-// a lock that the caller holds, or while no thread runs its executor. So the caller watches the
-// timeout, too, and gives up a little later. It cancels nothing: a leave must still be announced,
-// and the timeout ends the operation once the node runs again. So an operation must not refer to
-// its caller's stack.
+// The node itself ends an operation at its timeout. But the node stands still while a callback
+// waits for a lock that the caller holds, or while no thread runs the node's executor. So the
+// caller watches the timeout, too, and gives up a little later. The caller cancels nothing: a leave
+// must still be announced, and the timeout ends the operation once the node runs again. So an
+// operation must not refer to its caller's stack.
 #pragma once
 
 #include <string_view>
@@ -13,24 +13,27 @@
 
 namespace memberlist::api {
 
-// Starts an operation that ends by calling `done`, and returns its timeout. With a timeout, `done`
-// may outlive the wait.
+// A function that starts an operation and returns its timeout. The operation ends by calling
+// `done`. If there is a timeout, that call may come after the caller has stopped waiting.
 using StartOperation = FunctionRef<Duration(RunningNode::Done done)>;
 
-// Fails with the operation's error, with `timed_out`, or in a callback with `would_deadlock`, whose
-// detail names `alternative`.
+// Starts an operation and blocks until it ends. Fails with the operation's error or with
+// `timed_out`. Called from a callback, it fails with `would_deadlock`, and the error's text
+// recommends `alternative`.
 Result<endpoint::Finish> wait_for(RunningNode& node, std::string_view alternative, StartOperation start);
 
-// The same for joins. If the caller gives up, it gets what has been joined so far, and a join that
-// has not begun never does.
+// Like wait_for(), for a join. If the caller gives up, it gets the summary of what has been joined
+// so far, and a join that has not begun by then is dropped.
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Join join);
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Rejoin rejoin);
 
-// The same for a user message, which is dropped if the caller gives up before it has begun.
+// Like wait_for(), for a reliable user message. The message is dropped if the caller gives up
+// before the node has begun to send it.
 Result<endpoint::Finish> wait_for_send(RunningNode& node, endpoint::SendReliable send);
 
-// The same for request_owner(). Its filter may refer to the caller's stack, so the node has it only
-// until this returns, and this waits for a filter that is running.
+// Like wait_for(), for request_owner(). The filter in `arguments` may refer to the caller's stack.
+// So the node can call the filter only until this function returns, and this function waits for a
+// call of the filter that is in progress.
 Result<endpoint::Finish> wait_for_owner(RunningNode& node, OwnerRequests::Arguments arguments);
 
 // The `alternative` for a caller that does not know the name of its function.

@@ -17,7 +17,8 @@ namespace memberlist {
 
 namespace {
 
-// Public headers include no internal ones, so this default is written out there.
+// Public headers include no internal headers, so BroadcastQueueLimits repeats this constant as a
+// number.
 static_assert(BroadcastQueueLimits{}.message_bytes == frame::PacketBudget::datagram_bytes_max);
 
 // The upper bound of Config::retransmit_mult.
@@ -30,7 +31,8 @@ constexpr std::uint64_t takes_without_room_max = 1'000;
 std::string named(std::string_view name) { return "=" + std::string(name); }
 std::string nameless(std::uint64_t number) { return "#" + std::to_string(number); }
 
-// The application may take names from messages of others.
+// Draws a random key for the queue's hash table, because the application may take broadcast names
+// from other nodes' messages, which could choose names that collide.
 HashKey hash_key() {
     security::SystemEntropy entropy;
     return HashKey::draw(entropy).value_or(HashKey{});

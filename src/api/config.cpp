@@ -31,7 +31,7 @@ Result<void> check_incarnation(std::uint32_t first) {
 }
 
 // Checks that our leave message, which carries the name twice, fits a packet. Otherwise the node
-// could not leave, and others would report it as failed.
+// could not leave, and the other members would report it as failed.
 Result<void> check_packet_room(const Config& config) {
     constexpr std::size_t leave_keys = 36;  // msgpack keys and the incarnation
     const std::size_t needed =

@@ -17,15 +17,18 @@ Result<void> install_secret_key(Config& config);
 // The longest metadata that this node can announce.
 std::size_t metadata_bytes_max(const Config& config);
 
-// The delegates that the core asks. Borrows from `config`, which must outlive the engine.
+// Collects the delegates and predicates that the core calls. The result points into `config`, which
+// must outlive the engine.
 core::Questions questions_of(const Config& config);
 
-// Translates everything except the questions. Fails only if the entropy source gives no bytes.
+// Translates everything except what questions_of() returns. Fails only if the entropy source gives
+// no bytes.
 Result<net::EngineConfig> to_engine_config(const Config& config);
 
 wire::Compression to_compression(CompressionMethod method);
 
-// Whether a Config::secret_key is probably the text that parse_key() reads.
+// Whether a Config::secret_key is probably base64 text that should have been decoded with
+// parse_key().
 bool is_key_in_base64(BytesView secret_key);
 
 }  // namespace memberlist::api

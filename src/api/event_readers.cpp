@@ -10,7 +10,7 @@ void EventReaders::add(const std::shared_ptr<EventQueue>& queue) {
     queues_.push_back(queue);
 }
 
-// The queues are called without the lock, because they call their readers.
+// The queues are called without our lock held, because they call the application's readers.
 std::uint64_t EventReaders::push(const EventQueue::Record& record) {
     std::vector<std::shared_ptr<EventQueue>> open;
     {

@@ -1,4 +1,5 @@
-// EventReaders: the queues of a node's open EventStreams. It keeps none of them alive. Thread-safe.
+// EventReaders: the queues of a node's open EventStreams. It holds only weak pointers to them.
+// Thread-safe.
 #pragma once
 
 #include <memory>
@@ -11,11 +12,11 @@ namespace memberlist::api {
 
 class EventReaders {
 public:
-    // After end(), the queue ends at once.
+    // Registers a queue. If end() has been called already, the queue is ended at once.
     void add(const std::shared_ptr<EventQueue>& queue);
-    // Returns how many events the queues have dropped to make room.
+    // Adds the event to every queue. Returns how many events the queues have dropped to make room.
     std::uint64_t push(const EventQueue::Record& record);
-    // The node has stopped.
+    // Ends all queues, because the node has stopped.
     void end() { end_each(&EventQueue::end); }
     // See EngineListener::on_abandoned().
     void abandon() { end_each(&EventQueue::abandon); }

@@ -1,4 +1,4 @@
-// The line of to_string(Event).
+// Builds the line of text that to_string(Event) returns.
 #include "base/overloaded.hpp"
 #include "memberlist/event.hpp"
 #include "memberlist/text.hpp"

@@ -29,7 +29,7 @@ public:
         }
     }
 
-    // Later handlers are ignored.
+    // Removes all handlers. Later calls of set() are ignored.
     void forget_all() {
         Table forgotten;
         const std::lock_guard lock(mutex_);
@@ -37,7 +37,9 @@ public:
         is_over_ = true;
     }
 
-    // The topic's handler, or else that of the empty topic unless it is a table's, or null.
+    // Returns the topic's handler. Without one, it returns the catch-all handler, which is
+    // registered for the empty topic, unless the topic belongs to a table. Null if there is no such
+    // handler.
     std::shared_ptr<const Handler> find(std::string_view topic) const {
         const std::lock_guard lock(mutex_);
         for (const std::string_view wanted : {topic, std::string_view()}) {

@@ -31,7 +31,7 @@ struct Draft {
     SendMode mode = SendMode::automatic;
     Duration timeout{};
     messaging::CallPart part{};
-    const Node* former_member = nullptr;  // the receiver if `member` is no longer one
+    const Node* former_member = nullptr;  // where to send if `member` is no longer a member
 };
 
 Result<void> check_request_timeout(Duration timeout);
@@ -80,21 +80,24 @@ public:
     void add_to(Stats& stats) const;
 
     // --- for the engine's thread ---
-    // Begins what start() has opened. An error ends the operation in a slice, like any result.
+    // Queues the message of an operation that start() has opened. An error ends the operation
+    // through finish(), like any other result.
     void begin(OpId id, Result<messaging::Outgoing>&& message);
     // Call it after each input to core(), so that the next turn is taken in time.
     void wake();
-    // Calls the handlers for what has come from a member whose leave is about to be reported,
-    // and for the waiting user messages, whose senders are unknown.
+    // Calls the handlers for the messages of a member whose leave is about to be reported. Waiting
+    // user messages are reported too, because their senders are unknown and may include that
+    // member.
     void deliver_last_of(const std::string& member);
     void on_kept(endpoint::KeptReport& report);
-    // An operation has ended that is not the application's.
+    // Receives the end of an operation that messaging itself has begun, such as a one-shot stream.
     void on_finish(const endpoint::Finish& finish);
-    // Sends all that needs no waiting. Only from a posted command.
+    // At shutdown, sends all messages that can go out without waiting. Call it only from a command
+    // posted to the engine.
     void flush_packets();
     // Takes no more turns, and releases the handlers.
     void abandon();
-    // The same, and ends the open calls.
+    // Like abandon(), but also ends the open calls.
     void stop();
 
     messaging::Messaging& core() { return core_; }
@@ -149,19 +152,22 @@ private:
     const std::size_t stream_bytes_max_;
     const bool uses_topics_;
     const bool requires_node_names_;
-    const std::shared_ptr<Clock> clock_;  // before `context_`, which asks for the time of day
+    // Declared before `context_`, whose constructor asks for the time of day.
+    const std::shared_ptr<Clock> clock_;
     messaging::Context context_;
     messaging::Messaging core_;
     HandlerTable<MessageHandler> message_handlers_;
     HandlerTable<RequestHandler> request_handlers_;
     HandlerTable<RestartHandler> restart_handlers_;
-    // Shared with tasks, which the engine may hold for longer than this object lives.
+    // Counts the messages that submit() could not queue. It is shared with the posted tasks, which
+    // the engine may hold for longer than this object lives.
     const std::shared_ptr<std::atomic<std::uint64_t>> never_queued_ =
         std::make_shared<std::atomic<std::uint64_t>>(0);
     const std::shared_ptr<TurnScheduler> turns_;
-    Slice slice_;  // of the current or the last turn
+    Slice slice_;  // the time budget of the current or the last turn
     std::optional<Slice> slice_between_turns_;
-    std::list<endpoint::Finish> finished_;  // operations whose completions wait for a slice
+    // Operations that have ended, and whose completions wait for a Slice with time left.
+    std::list<endpoint::Finish> finished_;
     struct {
         Duration left{};
         TimePoint renewed = TimePoint::min();

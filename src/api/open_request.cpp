@@ -23,7 +23,7 @@ void OpenRequest::give_up() try {
     if (is_answered_) return;
     const char* const refusal = refusal_;
     std::ignore = refusal != nullptr ? fail(refusal) : end(messaging::StatusCode::dropped, {});
-} catch (const std::bad_alloc&) {  // the caller times out
+} catch (const std::bad_alloc&) {  // Without memory for an answer, the caller times out.
 }
 
 Result<void> OpenRequest::reply(BytesView answer) {

@@ -1,5 +1,6 @@
-// OpenRequest: what all copies of a TopicRequest share. The caller gets exactly one answer: the
-// first reply or failure, or word that the last copy is gone. Thread-safe.
+// OpenRequest: the state that all copies of a TopicRequest share. The caller gets exactly one
+// answer: the first reply or failure, or else a failure when the last copy is destroyed.
+// Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -26,7 +27,7 @@ public:
     OpenRequest(const OpenRequest&) = delete;
     OpenRequest& operator=(const OpenRequest&) = delete;
 
-    // See TopicRequest.
+    // These three implement the members of the same names in TopicRequest.
     Result<void> reply(BytesView answer);
     Result<void> fail(std::string_view text) { return end(messaging::StatusCode::failed, text); }
     std::optional<Duration> time_left() const;

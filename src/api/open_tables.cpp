@@ -40,7 +40,8 @@ std::shared_ptr<RunningTable> OpenTables::make(std::string_view name, const Tabl
                             .limits = limits,
                             .timing = timing_,
                             .packet_bytes = packet_bytes - std::min(packet_bytes, envelope_bytes),
-                            // A table that is opened anew must draw another epoch.
+                            // Adding `closed_` makes a table that is closed and opened again draw a
+                            // different epoch.
                             .rng = Rng(shared.hash(topic) + closed_),
                             .knowledge = this};
     const std::string_view label = tables_.size() < labels_max ? name : std::string_view();
@@ -63,7 +64,8 @@ std::shared_ptr<RunningTable> OpenTables::open(std::string_view name, const Tabl
     if (!status) return handle_to(make(name, {}, status));
     const auto table = make(name, limits, status);
     tables_.emplace(name, table);
-    // Before anything is sent: a refusal would tell the others that this epoch has ended.
+    // Register the handlers before the table sends anything. Without them, the node would refuse
+    // requests for the table, which tells the other members that this epoch has ended.
     const std::string topic = topic_of_table(name);
     node_.messenger().set_handler(topic,
                                   [table](const TopicMessage& message) { table->on_message(message); });
@@ -74,7 +76,8 @@ std::shared_ptr<RunningTable> OpenTables::open(std::string_view name, const Tabl
     return handle_to(table);
 }
 
-// Without handlers, the node refuses the next compare, from which the others learn of the end.
+// Without the table's handlers, the node refuses the next compare, which tells the other members
+// that we have closed the table.
 void OpenTables::close(RunningTable& table) {
     std::unique_lock lock(mutex_);
     const auto found = tables_.find(table.name());

@@ -1,4 +1,5 @@
-// OpenTables: the open tables of a node, by name, and their way to what is known of the members.
+// OpenTables: the open tables of a node, by name. It also gives the tables access to what the node
+// knows about which members read requests.
 #pragma once
 
 #include <map>

@@ -92,11 +92,12 @@ void RunningTable::add_to(TableStats& stats) {
 }
 
 void RunningTable::close() {
-    // After a fork, the watchers and syncs may be in the middle of a turn.
+    // After a fork, the watchers and syncs may be frozen in the middle of a turn, so the child
+    // leaves them alone.
     if (is_closed_.exchange(true) || node_.engine().is_left_behind()) return;
     node_.engine().post([this, kept = shared_from_this()](std::error_code refused) {
         stop();
-        if (refused) return;  // the node ends the syncs
+        if (refused) return;  // the node has stopped, and ends the syncs itself
         if (unsent_) report(*unsent_);
         tables::Outputs last;
         apply([&](TimePoint now) {
@@ -195,7 +196,7 @@ void RunningTable::send(const tables::Outputs::Send& message) {
 
 void RunningTable::ping(const std::string& member, tables::LogicalTime id) {
     const auto target = node_.view().find(member);
-    if (!target) return;  // its inquiry has ended with it
+    if (!target) return;  // the member is gone, and its inquiry has ended too
     const auto on_ack = [this, member, id](TimePoint now, const endpoint::Finish& finish) {
         using tables::Presence;
         Presence presence = finish.error.code ? Presence::silent : Presence::acks;
@@ -236,13 +237,15 @@ void RunningTable::call_watchers() {
     wake();
 }
 
-// With `limit_exceeded`, too, the sync has fetched all that it can.
+// `limit_exceeded` is treated like success: the sync has fetched all that fits, and waits for the
+// watchers before it reports its result.
 void RunningTable::on_sync_over(OpId id, const Error& result) {
     if (result.code && result.code != Errc::limit_exceeded) return end_sync(id, result);
     syncs_[id].fetched = Fetched{.result = result, .round = watchers_.round_for(view())};
 }
 
-// These deadlines need no timer: while the watchers are behind, one turn follows the other.
+// Ends the syncs whose entries the watchers have seen, or whose deadlines have passed. These
+// deadlines need no timer: while the watchers are behind, one turn follows the other.
 void RunningTable::end_fetched_syncs() {
     for (auto next = syncs_.begin(); next != syncs_.end();) {
         const auto& [id, sync] = *next++;
@@ -260,7 +263,7 @@ void RunningTable::end_sync(OpId id, Error result) {
     node_.complete({.operation = id, .error = std::move(result)});
 }
 
-// While the node stops, close() may call this on another thread.
+// Takes the lock, because close() may call this function on another thread while the node stops.
 void RunningTable::stop() {
     std::unique_lock lock(mutex_);
     const auto watchers = std::exchange(watchers_, {});

@@ -1,7 +1,8 @@
 // RunningTable: runs a tables::Replicator on a node's engine.
 //
-// The application's threads write and read under a mutex. The engine's thread sends, and calls the
-// application, in turns and without that mutex. A turn calls watchers for about a millisecond.
+// The application's threads write and read under a mutex. The engine's thread takes turns, in which
+// it sends messages and calls the application without holding that mutex. A turn calls watchers for
+// about a millisecond.
 #pragma once
 
 #include <atomic>
@@ -23,8 +24,8 @@ std::string topic_of_table(std::string_view name);
 
 class RunningTable : public std::enable_shared_from_this<RunningTable> {
 public:
-    // `node` outlives every call. With an error as `status`, the table never starts.
-    // `label`: its name in Stats::tables.
+    // `node` must outlive every call of this object. If `status` is an error, the table never
+    // starts. `label` is the table's name in Stats::tables.
     RunningTable(RunningNode& node, std::string_view name, std::string_view label, tables::Context context,
                  Result<void> status);
     // Call it once, as soon as a shared_ptr owns the table.
@@ -42,30 +43,32 @@ public:
     OpId start_sync(Duration timeout, Completion<endpoint::Finish> done, OpId id);
     bool is_caught_up();
     void add_to(TableStats& stats);
-    // For OpenTables, which no longer passes anything to this table.
+    // Called by OpenTables, after it has stopped passing events and messages to this table.
     void close();
-    // Has a turn taken soon.
+    // Schedules a turn of this table as soon as possible.
     void wake() { turns_->wake(); }
 
     // --- for the engine's thread ---
     void on_event(const Event& event);
     void on_message(const TopicMessage& message);
     void on_request(const TopicRequest& request);
-    // Takes no lock, because only this thread touches the inquiries, and another table is asking.
+    // Called during another table's turn. It takes no lock, because only the engine's thread
+    // touches the inquiries.
     bool is_inquiring(const std::string& member) const { return core_.is_inquiring(member); }
-    // Returns false if the operation is no sync of this table. The caller completes it.
+    // Cancels a sync, whose operation the caller must then complete. Returns false if the operation
+    // is no sync of this table.
     bool cancel_sync(OpId id);
     void stop();
 
 private:
-    // A sync that has its entries, and ends when the watchers have seen them.
+    // A sync that has fetched its entries, and ends when the watchers have seen them.
     struct Fetched {
         Error result;
         TableWatchers::Round round = 0;
     };
     struct Sync {
         std::optional<TimePoint> deadline;
-        std::optional<Fetched> fetched{};  // empty while the core has the sync
+        std::optional<Fetched> fetched{};  // empty while the Replicator still works on the sync
     };
 
     void apply(FunctionRef<void(TimePoint now)> input);
@@ -89,7 +92,8 @@ private:
     std::atomic<bool> is_closed_{false};
     std::shared_ptr<TurnScheduler> turns_;
     std::atomic<std::uint64_t> failed_pulls_{0};
-    // Of a turn that has run out of memory. The core awaits a result for each request in them.
+    // The outputs of a turn that ran out of memory before it had sent them all. They are kept,
+    // because the Replicator awaits a result for each request in them.
     std::optional<tables::Outputs> unsent_;
     std::size_t sent_ = 0;
     Mutex mutex_;  // guards `core_`

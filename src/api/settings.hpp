@@ -17,14 +17,17 @@ inline constexpr SettingRange packet_bytes{512, frame::PacketBudget::datagram_by
 
 // Small enough that products of multipliers and intervals stay far below the range of a Duration.
 inline constexpr SettingRange multiplier{1, 100};
-// The lower bound leaves room for a node that was accused throughout a partition and comes back
-// this far ahead. The upper bound is core::SwimConfig::accusation_jump_max, which always applies.
+// The range of NodeLimits::incarnation_jump. The lower bound leaves room for a node that was
+// accused throughout a partition, and comes back with an incarnation this far ahead. The upper
+// bound is core::SwimConfig::accusation_jump_max, which always applies.
 inline constexpr SettingRange jump{1'024, 1U << 30, true};
-inline constexpr std::uint64_t kibibyte = 1024;  // a std::size_t of 32 bits cannot hold 64 GiB
+// 64 bits wide, because a 32-bit std::size_t cannot hold the largest limits, of 64 GiB.
+inline constexpr std::uint64_t kibibyte = 1024;
 inline constexpr std::uint64_t mebibyte = 1024 * kibibyte;
 inline constexpr Duration year = 24h * 365;
 
-// Serf uses the topics itself, and reconnects by its own rules.
+// Marks the settings that cannot be combined with --serf. Serf uses the topics itself, and
+// reconnects by its own rules.
 inline constexpr SettingFlag not_with_serf{.excludes = "--serf"};
 
 // clang-format off

@@ -29,7 +29,7 @@ void TableWatcher::end_call() {
 }
 
 void TableWatcher::release() {
-    Table::Handler released;  // destroyed without the lock
+    Table::Handler released;  // declared first, so that it is destroyed after the unlock
     std::unique_lock lock(mutex_);
     has_ended_ = true;
     const auto is_idle = [this] { return caller_ == std::thread::id(); };

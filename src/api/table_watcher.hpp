@@ -1,5 +1,6 @@
-// TableWatcher: one handler of Table::watch(), which any thread may end while the engine's thread
-// calls it. TableWatchers decides what it is told, and when.
+// TableWatcher: one handler of Table::watch(). Any thread may end the watch, even while the
+// engine's thread is calling the handler. TableWatchers decides which changes the handler is told,
+// and when.
 #pragma once
 
 #include <atomic>
@@ -15,7 +16,7 @@ public:
     TableWatcher(std::string_view key, bool is_prefix, Table::Handler handler)
         : key_(key), is_prefix_(is_prefix), handler_(std::move(handler)), has_ended_(!handler_) {}
 
-    // The lowest key that it watches.
+    // The watched key, or the watched prefix.
     const std::string& key() const { return key_; }
     bool is_prefix() const { return is_prefix_; }
     bool watches(std::string_view key) const { return is_prefix_ ? key.starts_with(key_) : key == key_; }
@@ -33,7 +34,7 @@ private:
     const bool is_prefix_;
     Table::Handler handler_;
     std::atomic<bool> has_ended_;
-    Mutex mutex_;  // guards `caller_`, and the handler while that is empty
+    Mutex mutex_;  // Guards `caller_`, and also `handler_` while no call is in progress.
     Condition returned_;
     std::thread::id caller_;
     ForkDetector call_origin_;

@@ -50,7 +50,7 @@ TableWatchers::Walk TableWatchers::walk_between(SharedView before, const tables:
     return walk;
 }
 
-// Looks at the next few changes of the current writer.
+// Fills `calls_` with the calls for the next few changes of the current writer.
 void TableWatchers::find_calls(Walk& walk) {
     constexpr std::size_t batch = 64;
     const std::string_view writer = walk.writers.back();
@@ -80,7 +80,7 @@ void TableWatchers::find_calls(Walk& walk) {
     if (stopped_at.empty()) walk.writers.pop_back();
 }
 
-// A call that names no watcher is for all that watch its key.
+// Appends `call` to `calls`. If it names no watcher, appends one copy for each watcher of its key.
 void TableWatchers::add_calls(Call call, std::vector<Call>& calls) const {
     if (call.watcher != nullptr) return calls.push_back(call);
     const auto add_those_at = [&](std::string_view key) {
@@ -110,8 +110,9 @@ void TableWatchers::end_walk() {
     newcomers_.pop_front();
 }
 
-// A round must not cost time for each watcher, so we sweep only when their number has doubled.
-// Looking at the first ones is enough to notice that none is left.
+// Removes ended watchers from `by_key_`. A round must not cost time for each watcher, so we sweep
+// the whole map only when it has doubled. Dropping ended watchers from the front is enough to
+// notice that no watcher is left.
 void TableWatchers::forget_ended() {
     const auto has_ended = [](const auto& entry) { return entry.second->has_ended(); };
     by_key_.erase(by_key_.begin(), std::ranges::find_if_not(by_key_, has_ended));

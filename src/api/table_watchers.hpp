@@ -1,9 +1,10 @@
 // TableWatchers: tells the watchers of a table what changes, in steps of at most one call.
 //
-// It works in rounds. A round takes the table's latest view, and walks once through its difference
-// to the view of the round before, for all watchers together. Then it tells each new watcher the
-// entries of that view. What changes meanwhile is left to the next round. So each round ends, and
-// however slow a handler is, only two views are held. Go has no counterpart. Not thread-safe.
+// The work proceeds in rounds. A round takes the table's latest view, and walks once through its
+// difference to the previous round's view, for all watchers together. Then the round tells each new
+// watcher the entries of that view. What changes meanwhile is left to the next round. So each round
+// ends, and however slow a handler is, only two views are held. Go has no counterpart. Not
+// thread-safe.
 #pragma once
 
 #include <list>
@@ -26,8 +27,8 @@ public:
     // Ends all watches.
     void release_all() const;
 
-    // Does a little work. Returns false if there is none, because all watchers have seen `latest`.
-    // After std::bad_alloc, the next step tries the same again.
+    // Does a little work. Returns false if there is no work, because all watchers have seen
+    // `latest`. After std::bad_alloc, the next step tries the same work again.
     bool step(const SharedView& latest);
     // The round after which the present watchers have seen `latest`, or a later view.
     Round round_for(const SharedView& latest) const { return round_ + (needs_round(latest) ? 1 : 0); }
@@ -37,12 +38,14 @@ private:
     // A walk through the difference between `before` and `view_`, by writer and then by key.
     struct Walk {
         SharedView before;
-        // The only one to be told; null: those in `by_key_`.
+        // A new watcher, which is the only one that this walk tells. If null, the walk tells the
+        // watchers in `by_key_`.
         SharedWatcher newcomer;
-        std::vector<std::string_view> writers{};  // that are left; the current one is the last
+        // The writers whose maps are left to compare. The current writer is the last.
+        std::vector<std::string_view> writers{};
         std::string_view next_key{};
     };
-    // Points into the views of the walk.
+    // One pending call of a watcher. The strings point into the table views of the current walk.
     struct Call {
         TableWatcher* watcher = nullptr;
         std::string_view writer;
@@ -58,15 +61,16 @@ private:
     void end_walk();
     void forget_ended();
 
-    std::list<SharedWatcher> waiting_;    // for their first round
-    std::list<SharedWatcher> newcomers_;  // for their walk in this round
+    std::list<SharedWatcher> waiting_;    // new watchers that wait for their first round
+    std::list<SharedWatcher> newcomers_;  // new watchers that wait for their own walk in this round
     std::multimap<std::string_view, SharedWatcher> by_key_;
-    std::set<std::size_t> prefix_lengths_;  // includes those of all prefixes in `by_key_`
-    std::size_t size_after_sweep_ = 0;      // of `by_key_`
+    // The lengths of all prefixes in `by_key_`, and perhaps of prefixes that are no longer watched.
+    std::set<std::size_t> prefix_lengths_;
+    std::size_t size_after_sweep_ = 0;  // the size of `by_key_` after forget_ended() last swept it
     Round round_ = 0;
-    SharedView view_;           // of that round; null if nobody watches
+    SharedView view_;           // the view of round `round_`; null if nobody watches
     std::optional<Walk> walk_;  // empty between rounds
-    std::vector<Call> calls_;   // the next one is the last
+    std::vector<Call> calls_;   // the pending calls, made from last to first
 };
 
 }  // namespace memberlist::api

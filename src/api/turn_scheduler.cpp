@@ -23,10 +23,11 @@ void TurnScheduler::wake() try {
         refused ? self->taker_.on_stopped() : self->take_turn();
     });
 } catch (const std::bad_alloc&) {
-    change_state(State::posted, State::idle);  // the next input tries again
+    change_state(State::posted, State::idle);  // the next call of wake() tries again
 }
 
-// The timer is never postponed: under load, that would cost more than an early turn now and then.
+// The timer is only ever moved to an earlier time. Under load, postponing it would cost more than
+// an early turn now and then.
 void TurnScheduler::wake_at(TimePoint due) {
     if (due >= timer_due_.load() || state_ == State::stopped) return;
     if (due == turn_at_once || due <= node_.engine().now()) return wake();
@@ -46,7 +47,8 @@ void TurnScheduler::take_turn() {
     wake_at(next);
 }
 
-// The node is called without the lock, because one that has stopped ends the timer at once.
+// The node is called without our lock held, because a node that has stopped ends the timer at once,
+// and on_timer() takes the lock.
 void TurnScheduler::set_timer(TimePoint due) {
     std::unique_lock lock(timer_mutex_);
     if (due >= timer_due_.load()) return;
@@ -61,11 +63,12 @@ void TurnScheduler::set_timer(TimePoint due) {
                         self->on_timer(timer, error);
                     });
     } catch (const std::bad_alloc&) {
-        forget_timer(timer);  // the next input tries again
+        forget_timer(timer);  // the next call of wake_at() tries again
     }
 }
 
-// After any other failure, the turn sets the timer anew.
+// A timer that has failed, other than by a shutdown or a cancel, also leads to a turn, which sets a
+// new timer.
 void TurnScheduler::on_timer(OpId timer, std::error_code error) {
     if (error == Errc::shutting_down) return taker_.on_stopped();
     forget_timer(timer);

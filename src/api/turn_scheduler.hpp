@@ -1,7 +1,7 @@
 // TurnScheduler: wakes messaging, a table or Serf when it has work, now or at a deadline.
 //
-// A turn is a command of its own on the engine's thread, so packets are handled between turns.
-// Each part has at most one turn posted and one timer set. After a lack of memory, the turn is
+// A turn is a command of its own on the engine's thread, so packets are handled between turns. Each
+// scheduler has at most one turn posted and one timer set. A turn that runs out of memory is
 // repeated. Go has goroutines instead. Thread-safe.
 #pragma once
 
@@ -17,7 +17,7 @@ class RunningNode;
 
 class TurnScheduler final : public Turns, public std::enable_shared_from_this<TurnScheduler> {
 public:
-    // `node` outlives every call.
+    // `node` must outlive every call of this object.
     TurnScheduler(RunningNode& node, TurnTaker taker) : node_(node), taker_(std::move(taker)) {}
 
     void wake();
@@ -44,7 +44,8 @@ private:
     std::atomic<TimePoint> timer_due_ = no_turn;
 };
 
-// Slice: how long one turn may call the application. The node answers no pings meanwhile.
+// Slice: the budget of time for which one turn may call the application. It is short, because the
+// node answers no pings meanwhile.
 class Slice {
 public:
     explicit Slice(TimePoint now = {}) : now_(now), end_(now + std::chrono::milliseconds(1)) {}
@@ -52,7 +53,7 @@ public:
     bool has_room() const { return calls_ < calls_max && !is_out_of_time(); }
     bool is_out_of_time() const { return now_ >= end_; }
     bool has_calls() const { return calls_ > 0; }
-    // A call has returned at `now`.
+    // Notes that a call of the application has returned at `now`.
     void note_call(TimePoint now) {
         ++calls_;
         now_ = now;
@@ -60,7 +61,7 @@ public:
     TimePoint now() const { return now_; }
 
 private:
-    static constexpr int calls_max = 256;  // for a clock that stands still
+    static constexpr int calls_max = 256;  // ends the slice even if the clock stands still
 
     TimePoint now_;
     TimePoint end_;

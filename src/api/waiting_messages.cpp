@@ -29,9 +29,10 @@ void WaitingMessages::on_message(UserMessage&& message) {
             {{"count", messages_.size()}, {"bytes", bytes_}});
 }
 
-// A step has at most 16 packets, so a handler of a millisecond never uses up its share, however far
-// the node falls behind. Returns whether the handler's last probe_timeout was most of the node's
-// time. A shorter backlog costs no ping, and so keeps its order with other events.
+// Returns whether the handler took most of the node's time while it ran for its last
+// `probe_timeout`. The share of one step cannot reveal that: a step has at most 16 packets, so a
+// handler of a millisecond never uses up its share, however far the node falls behind. A shorter
+// backlog costs no ping, so its messages keep their order with other events.
 bool WaitingMessages::has_been_busy_for_long() {
     if (handling_time_ < probe_timeout_) return false;
     const TimePoint now = host_.now();
@@ -39,15 +40,16 @@ bool WaitingMessages::has_been_busy_for_long() {
     return std::exchange(handling_time_, {}) > elapsed / 2;
 }
 
-// Asks again, in case there was no memory for the last request.
+// Asks for a turn again, in case the last ask_for_turn() failed for lack of memory.
 void WaitingMessages::on_step() {
     if (messages_.empty()) return;
     may_have_work_ = true;
     host_.ask_for_turn();
 }
 
-// Pauses until the node has nothing else to do. A socket is read a few packets at a time, so with
-// only one such read between two slow callbacks, its buffer would fill up and lose the pings.
+// Reports nothing until the node has no other work, or the pause is over. A socket is read a few
+// packets at a time, so with only one such read between two slow callbacks, the socket's buffer
+// would fill up and lose the pings.
 TimePoint WaitingMessages::take_turn() {
     const bool is_node_busy = std::exchange(may_have_work_, false) || host_.has_unread_packets();
     if (!is_node_busy || host_.now() >= pause_end_) {

@@ -3,8 +3,8 @@
 //
 // A message from a packet is reported at once, until the callbacks of its step have used up their
 // share of time, or the handler has kept the node busy for long. From then on, messages wait here
-// in order, until none is left. They are reported in turns of that share, and before each turn the
-// node handles the input that has arrived.
+// in order, until none is left. They are reported in turns, each as long as that share of time, and
+// before each turn the node handles the input that has arrived.
 //
 // Differences from Go, which holds 1,024 messages and reports the newest first: the order stays,
 // and the queue holds a burst that would fit into a large socket buffer.
@@ -26,18 +26,19 @@ namespace memberlist::api {
 class WaitingMessages {
 public:
     static constexpr std::size_t messages_max = 65'536;
-    static constexpr std::size_t bytes_max = 32 << 20;  // of their payloads
+    // the limit on the payloads of all waiting messages
+    static constexpr std::size_t bytes_max = 32 << 20;
 
     struct Host {
         virtual ~Host() = default;
         virtual TimePoint now() const = 0;
-        // What the callbacks of the current step or turn have taken so far.
+        // The time that the callbacks of the current step or turn have taken so far.
         virtual Duration time_in_callbacks() const = 0;
         virtual bool has_unread_packets() const = 0;
         // Gives the message to the application.
         virtual void report(UserMessage&& message) = 0;
         virtual void count_dropped(Errc reason, std::uint64_t messages) = 0;
-        // Has take_turn() called soon, after the node's other work.
+        // Arranges a call of take_turn() soon, after the node's other work.
         virtual void ask_for_turn() = 0;
     };
 
@@ -49,7 +50,8 @@ public:
     void on_message(UserMessage&& message);
     // Call it in each step of the node.
     void on_step();
-    // Returns when the next turn is due: `turn_at_once` or `no_turn`.
+    // Reports waiting messages, unless the node has other work. Returns when the next turn is due:
+    // `turn_at_once` or `no_turn`.
     TimePoint take_turn();
     // Reports the oldest message, even out of turn. Returns false if none was waiting.
     bool report_next();
@@ -63,14 +65,18 @@ private:
     Host& host_;
     const Logger& log_;
     const Duration probe_timeout_;
-    const Duration share_;  // of one step or turn in callbacks, and of one pause between turns
+    // How long the callbacks of one step or turn may take. Also the longest pause between turns.
+    const Duration share_;
     std::deque<UserMessage> messages_;
     std::size_t bytes_ = 0;
-    // Whether a step or a report has come since the last call of take_turn(). Streams and long work
-    // take several steps, so more may be due.
+    // Whether the node has taken a step, or we have reported messages, since the last call of
+    // take_turn(). Streams and long work take several steps, so the node may then have more to do.
     bool may_have_work_ = false;
-    TimePoint pause_end_{};  // at the latest, because a flood must not starve the application
-    // The handler's time for messages that did not wait, and since when it is added up.
+    // When the pause between turns ends even if the node is still busy, so that a flood of packets
+    // cannot starve the application.
+    TimePoint pause_end_{};
+    // The time that the handler has spent on messages that did not wait, added up since
+    // `handling_since_`.
     Duration handling_time_{};
     TimePoint handling_since_{};
     RateLimit warnings_{1, std::chrono::minutes(1)};

@@ -17,7 +17,8 @@ auto lower_bound(Entries& entries, std::string_view name) {
     return std::lower_bound(entries.begin(), entries.end(), name, is_before);
 }
 
-// Chunks are numerous and long-lived, so they grow by small steps and have little room to spare.
+// Reserves room for one more entry. Chunks are numerous and long-lived, so they grow by small steps
+// and keep little spare capacity.
 void make_room(std::vector<MemberTree::Entry>& entries) {
     constexpr std::size_t step_max = 16;
     if (entries.size() == entries.capacity())
@@ -52,7 +53,8 @@ const MemberTree::Entry* MemberTree::find(std::string_view name) const {
 std::optional<MemberTree::Entry> MemberTree::put(core::CompactNode node, std::uint64_t edition) {
     const std::uint64_t name_hash = fnv1a(node.name());
     Entry entry{std::move(node), name_hash};
-    // Members that arrive in order thus fill each chunk.
+    // A name that sorts after a full last chunk starts a new chunk instead of splitting that one.
+    // Members that arrive in order thus fill each chunk completely.
     const bool is_behind_a_full_chunk = !chunks_.empty() && chunk_size(chunks() - 1) == chunk_max &&
                                         is_before(chunks_.back()->entries.back(), entry.name());
     if (chunks_.empty() || is_behind_a_full_chunk) {
@@ -125,8 +127,8 @@ bool MemberTree::merge_with_next(std::size_t chunk, std::uint64_t edition) {
     return true;
 }
 
-// Threads that get here at once each create the Nodes, and all use those of the first to finish.
-// No thread waits for another, so the child of a fork() cannot hang here.
+// Threads that get here at the same time each create the Nodes, and all use the Nodes of the first
+// thread to finish. No thread waits for another, so the child of a fork() cannot hang here.
 const MemberTree::Nodes& MemberTree::Chunk::create_nodes() {
     auto ours = std::make_unique<Nodes>();
     ours->reserve(entries.size());

@@ -9,7 +9,8 @@
 // sequence of edits.
 //
 // Entries are compact. The Nodes that Members::Iterator refers to are created for a whole chunk at
-// the first access, and live as long as that chunk, so all trees that share it share them.
+// the first access, and live as long as that chunk, so all trees that share a chunk share its
+// Nodes.
 //
 // If an allocation fails, the tree stays valid, and the edit was made completely or not at all. A
 // shared tree must not be changed. Any number of threads may read it.
@@ -42,7 +43,7 @@ public:
     // Returns the removed entry, if there was one of that name.
     std::optional<Entry> remove(std::string_view name, std::uint64_t edition);
 
-    // Null if there is none. Valid until the next edit.
+    // Returns null if no member has this name. The pointer is valid until the next edit.
     const Entry* find(std::string_view name) const;
     std::size_t size() const { return size_; }
     std::size_t suspects() const { return suspects_; }  // includes unreachable members

@@ -9,8 +9,8 @@ namespace memberlist::api {
 
 namespace {
 
-// Shares the description in `members`, and takes its incarnation, if nothing else has changed since
-// the event.
+// Converts an event's Node to a CompactNode. If the member has not changed in `members` since the
+// event, the result shares the description stored there, and takes the newer incarnation.
 core::CompactNode compact(const Node& node, const core::MemberTable& members) {
     const auto id = members.find(node.name);
     const core::Member* const known = id ? &members[*id] : nullptr;
@@ -31,7 +31,8 @@ core::CompactNode compact(const Node& node, const core::MemberTable& members) {
 
 void MemberView::apply(const EventRecord& record, const core::MemberTable& members) {
     const std::uint64_t sequence = record.sequence;
-    const auto repair_before = std::exchange(repair_, Repair{});  // stays set if memory runs out
+    // `repair_` is set during the change, so that it stays set if memory runs out.
+    const auto repair_before = std::exchange(repair_, Repair{});
     const auto put_node = [&](const Node& node) { put(compact(node, members), sequence); };
     std::visit(Overloaded{
                    [&](const NodeJoined& joined) { put_node(joined.node); },
@@ -48,7 +49,7 @@ void MemberView::apply(const EventRecord& record, const core::MemberTable& membe
     repair_ = repair_before;
 }
 
-// What an edit replaces is destroyed after the lock is released.
+// The entry that an edit replaces or removes is destroyed after the lock is released.
 void MemberView::put(core::CompactNode node, std::uint64_t sequence) {
     std::optional<MemberTree::Entry> replaced;
     change(sequence,
@@ -85,7 +86,8 @@ void MemberView::publish(const core::NodeContext& state, std::uint64_t over_limi
     if (repair_) repair(state.members);
 }
 
-// If more have risen than the core remembers, the whole table is compared, a slice at a time.
+// The core remembers only the last few members whose incarnations have risen. If more have risen,
+// the whole table is compared, a slice at a time.
 void MemberView::follow_incarnations(const core::NodeContext& state,
                                      FunctionRef<void(std::string_view)> on_risen) {
     const core::MemberTable& members = state.members;
@@ -129,12 +131,12 @@ void MemberView::copy_counters(const core::NodeContext& state, std::uint64_t ove
     }
 }
 
-// Events that are still to be reported do no harm: what they say is in the table already, or is
-// overtaken by a later event.
+// Does one slice of rebuilding the list from the node's own table. Events that are still to be
+// reported do no harm: what they say is in that table already, or is overtaken by a later event.
 void MemberView::repair(const core::MemberTable& members) {
     constexpr std::size_t chunks_per_step = 4;
     constexpr std::size_t slots_per_step = 1'024;
-    // From the end, because chunks may be split or merged.
+    // Chunks are counted from the end, because they may be split or merged meanwhile.
     std::size_t chunk = tree_->chunks() - std::min(repair_->chunks_done, tree_->chunks());
     for (std::size_t i = 0; i < chunks_per_step && chunk > 0; ++i) {
         --chunk;
@@ -209,7 +211,8 @@ Stats MemberView::stats(TimePoint now, DropCounters drops) const {
         const std::lock_guard lock(mutex_);
         stats = stats_;
         drops.add(drops_);
-        // A step may have queued it since the caller read the clock.
+        // A step may have queued the oldest broadcast after the caller read the clock, so the age
+        // is kept from going negative.
         stats.oldest_broadcast_age = now - std::min(now, oldest_broadcast_.value_or(now));
         stats.top_accusers = accusers_;
         stats.suspect = tree_->suspects();

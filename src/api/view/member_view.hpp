@@ -30,14 +30,16 @@ namespace memberlist::api {
 
 class MemberView {
 public:
-    // `members`: the node's own table, which may be ahead of the event.
+    // Applies an event to the member list. `members` is the node's own table, which may be ahead of
+    // the event.
     void apply(const EventRecord& record, const core::MemberTable& members);
-    // The same for an event that changes no member.
+    // Records the number of an event that changes no member.
     void count(std::uint64_t sequence);
     // Called after each step. Publishes our own record and the counters. `over_limit`: see
     // net::EngineListener.
     void publish(const core::NodeContext& state, std::uint64_t over_limit);
-    // Called after each step. Copies incarnations that have risen, and names their members.
+    // Called after each step. Copies the incarnations that have risen into the list, and calls
+    // `on_risen` with the name of each such member.
     void follow_incarnations(const core::NodeContext& state, FunctionRef<void(std::string_view)> on_risen);
 
     Members members() const;
@@ -46,7 +48,7 @@ public:
     std::optional<core::CompactNode> find(std::string_view name) const;
     Node local_node() const;
     bool has_left() const;
-    // `drops`: those that the protocol does not count.
+    // The node's statistics. `drops` are further drops to include, which the core has not counted.
     Stats stats(TimePoint now, DropCounters drops = {}) const;
 
 private:
@@ -61,11 +63,11 @@ private:
 
     mutable Mutex mutex_;  // guards the members below, which only the engine's thread changes
     std::shared_ptr<MemberTree> tree_ = std::make_shared<MemberTree>();
-    std::uint64_t edition_ = 1;       // the edition that no reader holds
+    std::uint64_t edition_ = 1;       // the MemberTree edition that no reader holds
     mutable bool is_shared_ = false;  // a reader may hold `tree_`
     std::uint64_t sequence_ = 0;      // number of the last event
     std::optional<core::CompactNode> local_;
-    Stats stats_;  // without its lists, and without what `tree_` knows
+    Stats stats_;  // The counters. stats() adds the lists, and the member counts from `tree_`.
     DropCounters drops_;
     std::optional<TimePoint> oldest_broadcast_;
     std::vector<AccuserCount> accusers_;  // copied only when changed
@@ -73,10 +75,11 @@ private:
 
     // The progress of repair(); for the engine's thread only.
     struct Repair {
-        std::size_t chunks_done = 0;  // of `tree_`, searched for members that are gone
-        std::size_t slots_done = 0;   // of the node's table whose members have been listed
+        std::size_t chunks_done = 0;  // chunks of `tree_` searched for members that are gone
+        // slots of the node's table whose members have been put in `tree_`
+        std::size_t slots_done = 0;
     };
-    std::optional<Repair> repair_;  // a change may be missing in `tree_`
+    std::optional<Repair> repair_;  // set while a change may be missing in `tree_`
 
     // The progress of follow_incarnations(); for the engine's thread only.
     std::uint64_t renewals_seen_ = 0;

@@ -11,7 +11,8 @@ namespace {
 
 using Entries = std::span<const api::MemberTree::Entry>;
 
-// Skips the members whose score is below `lowest`. Nearly all of owners()'s time is spent here.
+// Skips the leading members whose score is below `lowest`. Nearly all of owners()'s time is spent
+// here.
 Entries from_first_with_score(Entries entries, std::uint64_t of_key, std::uint64_t lowest) {
     const auto first =
         std::find_if(entries.begin(), entries.end(), [=](const api::MemberTree::Entry& member) {
