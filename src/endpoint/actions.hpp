@@ -1,11 +1,12 @@
-// Actions: what an endpoint asks of its shell. One list per step, reused.
+// Actions: what an endpoint asks of its shell, the code that owns the sockets. One list is filled
+// in each step, and reused for the next.
 //
-// The shell performs the actions in order. Datagrams lie in one arena: a steady-state step
-// allocates nothing, and a shell may send them in one batch.
+// The shell performs the actions in order. The bytes of all datagrams lie in one buffer, so a
+// steady-state step allocates nothing, and a shell may send the datagrams in one batch.
 //
-// Effects become actions one by one, so their bounds (core/state/effects.hpp) apply here, too; a
-// stream adds a few actions of its own. A step may handle several datagrams: the 16 that a socket
-// reads at once hold up to 4,800 messages.
+// Each of the core's effects becomes one action, so the bounds in core/state/effects.hpp apply
+// here, too. A stream adds a few actions of its own. A step may handle several datagrams: the 16
+// that a socket reads at once hold up to 4,800 messages.
 #pragma once
 
 #include <algorithm>
@@ -22,11 +23,11 @@ namespace memberlist::endpoint {
 
 struct SendDatagram {
     SocketAddress to;
-    std::size_t offset = 0;  // in Actions::bytes()
+    std::size_t offset = 0;  // where the datagram begins in Actions::bytes()
     std::size_t size = 0;
 };
 
-// Dial. The shell answers with on_stream_connected or on_stream_closed.
+// Open a stream to `to`. The shell answers with on_stream_connected or on_stream_closed.
 struct Connect {
     StreamId id;
     SocketAddress to;
@@ -37,27 +38,28 @@ struct WriteStream {
     Bytes data;
 };
 
-// Close once everything written has gone out; the shell then reports on_stream_closed.
+// Close the stream once everything written has gone out. The shell then reports on_stream_closed.
 struct FinishStream {
     StreamId id;
     // After this time, the shell may discard the bytes that it has taken and not delivered.
     std::optional<Duration> wanted_for{};
 };
 
-// Close at once. The endpoint has forgotten the stream: report nothing more about it.
+// Close the stream at once. The endpoint has forgotten the stream, so the shell reports nothing
+// more about it.
 struct AbortStream {
     StreamId id;
 };
 
-// Look up all addresses of `seed.host`. The shell answers with on_seed_resolved, found or not. It
-// may take its time and look up several at once.
+// Look up all addresses of `seed.host`. The shell answers with on_seed_resolved, whether or not it
+// finds any. It may take its time, and may look up several seeds at once.
 struct ResolveSeed {
     JoinId join;
-    std::size_t index = 0;  // of the seed in its join
+    std::size_t index = 0;  // the seed's position among the seeds of its join
     Seed seed;
 };
 
-// The join is over: lookups for it are no longer needed. A late answer is ignored.
+// The join is over, so its name lookups are no longer needed. A late answer is ignored.
 struct ForgetSeeds {
     JoinId join;
 };
@@ -67,24 +69,25 @@ struct Announce {
     bool may_wait = false;  // see core::Announce
 };
 
-// An operation has ended. Exactly one per operation that was begun.
+// An operation has ended. Each operation that was begun gets exactly one Finish.
 struct Finish {
     OpId operation;
     Error error{Errc::ok};  // a code of zero means success
-    Duration round_trip{};  // of a ping
-    JoinSummary join{};     // of a join
-    Bytes reply{};          // of a request
+    Duration round_trip{};  // only for a ping
+    JoinSummary join{};     // only for a join
+    Bytes reply{};          // only for a request
 };
 
 // A kept stream (streams/kept_stream.hpp) has brought a message, or has ended. The first message of
-// an accepted one is empty.
+// an accepted kept stream is empty.
 struct KeptReport {
     StreamId id;
     bool is_accepted = false;
     SocketAddress from{};
-    Bytes buffer{};  // ends with the message
+    Bytes buffer{};  // The message is the last `message_bytes` of this buffer.
     std::size_t message_bytes = 0;
-    Error end{Errc::ok};  // a code of zero means that it is still open
+    // Why the stream has ended. A code of zero means that the stream is still open.
+    Error end{Errc::ok};
 
     BytesView message() const { return BytesView(buffer).last(message_bytes); }
 };
@@ -99,8 +102,8 @@ public:
         list_.emplace_back(std::move(action));
     }
 
-    // Makes sure that the next `count` calls of push(), at most `room_min`, cannot fail for lack of
-    // memory.
+    // Makes sure that the next `count` calls of push() cannot fail for lack of memory. `count` is
+    // at most `room_min`.
     void make_room(std::size_t count = 1) {
         if (list_.capacity() - list_.size() < count)
             list_.reserve(list_.size() + std::max(room_min, list_.size()));
@@ -111,12 +114,13 @@ public:
 
     // Where SendDatagram's bytes are written.
     Bytes& bytes() { return bytes_; }
-    // Valid until the next change.
+    // The datagram's bytes. The view is valid until bytes() changes.
     BytesView payload(const SendDatagram& datagram) const {
         return BytesView(bytes_).subspan(datagram.offset, datagram.size);
     }
 
-    // A list that had room still has. Without it, Endpoint::begin() could lose an operation.
+    // Empties the list, but keeps the room that make_room() has reserved. Without that room,
+    // Endpoint::begin() could lose an operation.
     void clear() {
         clear_reused(list_);
         clear_reused(bytes_);

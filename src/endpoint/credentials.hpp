@@ -6,7 +6,8 @@
 
 namespace memberlist::endpoint {
 
-// While a cluster introduces a key or changes its label, its nodes also talk to those without.
+// A key or a label counts only if it is enforced. While a cluster introduces a key or changes its
+// label, its nodes also talk to nodes that lack the key or the label.
 inline core::Credentials credentials_of(const frame::FrameConfig& frame) {
     const bool has_key = frame.keyring != nullptr && !frame.keyring->empty();
     return {.key = has_key && frame.verify_incoming && frame.verify_outgoing,

@@ -6,7 +6,8 @@ namespace memberlist::endpoint {
 
 namespace {
 
-// `ok`, which no drop has, for an error of another category.
+// The error's Errc. An error of another category, such as the system's, gives `ok`, which matches
+// no reason for a drop.
 Errc errc_of(const Error& error) {
     return error.code.category() == error_category() ? static_cast<Errc>(error.code.value()) : Errc::ok;
 }
@@ -24,7 +25,7 @@ DropLine packet_drop_line(const Error& error) {
         case Errc::truncated_compound: return {LogLevel::warn, "{error}"};
         case Errc::unknown_compression:
         case Errc::malformed_compression:
-        case Errc::malformed_message:  // the COMPRESS message itself
+        case Errc::malformed_message:  // the header of the COMPRESS message does not decode
         case Errc::truncated: return {LogLevel::error, "Failed to decompress payload: {error}"};
         default: return {LogLevel::error, "{error}"};
     }

@@ -21,10 +21,11 @@ struct DropLine {
 // handleCompound, handleCompressed).
 DropLine packet_drop_line(const Error& error);
 
-// For a packet's message with this type byte that does not decode.
+// The log line for a message in a packet that fails to decode. `type` is its type byte.
 DropLine undecoded_line(std::uint8_t type);
 
-// For an accepted stream. `type`: that of its message, if it was read (Go: net.go handleConn).
+// The log line for a failure of an accepted stream. `type` is the type byte of the stream's
+// message, if that byte was read (Go: net.go handleConn).
 DropLine stream_drop_line(const Error& error, std::optional<std::uint8_t> type);
 
 }  // namespace memberlist::endpoint

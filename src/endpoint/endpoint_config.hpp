@@ -12,31 +12,35 @@
 namespace memberlist::endpoint {
 
 struct StreamLimits {
-    /// For the dial, and again for each direction of the exchange (Go: TCPTimeout).
+    /// The timeout for the dial, and again for each direction of the exchange (Go: TCPTimeout).
     Duration timeout = std::chrono::seconds(10);
-    /// Accepted streams that are open at a time. At the limit, a newcomer replaces the oldest one
-    /// that is not busy (BackPressure), if that has been open for `accepted_grace`; otherwise the
-    /// newcomer waits or is refused. Go: 127 push/pulls.
+    /// The most accepted streams that are open at a time. At the limit, a new stream replaces the
+    /// oldest stream that is not busy (see BackPressure), if that stream has been open for
+    /// `accepted_grace`. Otherwise the new stream waits or is refused. Go allows 127 push/pulls.
     std::size_t accepted_max = 256;
     Duration accepted_grace = std::chrono::seconds(1);
-    /// How long a kept stream may be silent. At any limit, it is closed without `accepted_grace`.
+    /// How long a kept stream may be silent. When a limit on streams is reached, a kept stream is
+    /// closed to make room even if it is younger than `accepted_grace`.
     Duration kept_timeout() const { return std::chrono::minutes(1) + 2 * timeout; }
-    /// Accepted streams of one source (StreamSlots::source_of). At the limit, the busiest address
-    /// of that source gives way. While this is below `accepted_max`, no source can shut out the
-    /// others.
+    /// The most accepted streams of one source (StreamSlots::source_of). At the limit, a stream of
+    /// that source's busiest address makes room. While this limit is below `accepted_max`, no
+    /// source can shut out the others.
     std::size_t accepted_per_source_max = 64;
-    /// Accepted streams that carry a push/pull at a time, with the same rule among these (Go:
-    /// maxPushPullRequests, which refuses the newcomer).
+    /// The most accepted streams that carry a push/pull at a time. At the limit, the oldest of them
+    /// makes room if it has been open for `accepted_grace` (Go: maxPushPullRequests, which refuses
+    /// the new stream).
     std::size_t push_pulls_max = 128;
-    /// The same for one source.
+    /// The most accepted streams of one source that carry a push/pull at a time.
     std::size_t push_pulls_per_source_max() const { return std::max<std::size_t>(1, push_pulls_max / 4); }
-    /// Dialed streams that are open at a time. More fail with `limit_exceeded`.
+    /// The most dialed streams that are open at a time. Further dials fail with `limit_exceeded`.
     std::size_t dialed_max = 256;
-    /// Both limits above leave room for connections with this many members.
+    /// `accepted_max` and `dialed_max` leave room for kept connections with this many members.
     static constexpr std::size_t usual_connections = 128;
-    /// In a larger cluster, they grow by one place for each further member, up to this number.
+    /// In a larger cluster, `accepted_max` and `dialed_max` grow by one slot for each further
+    /// member, until they have room for connections with this many members.
     std::size_t connections_max = usual_connections;
-    bool may_accept_more = false;  ///< Otherwise, only `dialed_max` grows.
+    /// Whether `accepted_max` grows with the cluster. If not, only `dialed_max` grows.
+    bool may_accept_more = false;
 
     std::size_t added_slots(std::size_t members) const {
         return std::clamp(members, usual_connections, connections_max) - usual_connections;
@@ -46,14 +50,15 @@ struct StreamLimits {
     }
     std::size_t dialed_max_among(std::size_t members) const { return dialed_max + added_slots(members); }
 
-    /// Bytes that all streams together hold: received and not yet a message, or written and not yet
-    /// read by the peer. Beyond it, the largest accepted stream of the heaviest source is closed.
+    /// The most bytes that all streams together may hold, either received and not yet a whole
+    /// message, or written and not yet read by the peer. Beyond this limit, we close the largest
+    /// accepted stream of the source that holds the most.
     std::size_t held_bytes_max = 256 * 1024 * 1024;
-    /// Addresses dialed at a time by one join.
+    /// The most addresses that one join dials at a time.
     std::size_t join_parallel = 8;
-    /// Addresses that are tried per seed. A name server may return more.
+    /// The most addresses that are tried per seed. A name server may return more.
     std::size_t seed_addresses_max = 1024;
-    /// Seeds remembered for rejoining. The newest are kept.
+    /// The most seeds that are remembered for rejoining. The newest are kept.
     std::size_t seeds_remembered_max = 64;
 };
 
@@ -62,21 +67,23 @@ struct EndpointConfig {
     core::LocalNode local;
     frame::FrameConfig frame;
     StreamLimits streams;
-    /// Networks whose packets are read and whose streams are accepted. Absent: all.
+    /// The networks whose packets are read and whose streams are accepted. If absent, all are
+    /// allowed.
     std::optional<std::vector<IpNetwork>> allowed_sources;
-    /// Joined in the background (SeedJoining).
+    /// The seeds that the node joins in the background; see SeedJoining.
     std::vector<std::string> seeds;
-    /// How often a node that has company checks its seeds for nodes that it does not list. Zero:
-    /// never.
+    /// How often a node that has peers checks its seeds for nodes that are not in its member list.
+    /// Zero means never.
     Duration seed_rejoin_interval{};
     /// See Config::founding_delay.
     Duration founding_delay{};
     /// Whether the application has to name each node that it joins, pings or sends to (Go:
     /// RequireNodeNames).
     bool require_node_names = false;
-    /// Whether the shell answers kept streams. If not, they are closed as Go closes them.
+    /// Whether the shell answers kept streams (streams/kept_stream.hpp). If not, we close such a
+    /// stream, as a Go node does.
     bool keeps_streams = false;
-    /// A WaitUntilReady without a timeout that is open from the start.
+    /// If set, the endpoint starts with a WaitUntilReady operation that has this id and no timeout.
     std::optional<OpId> first_wait_until_ready;
 };
 

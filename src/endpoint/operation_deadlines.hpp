@@ -15,7 +15,8 @@ class OperationDeadlines {
 public:
     // The operation must not have a deadline yet.
     void set(OpId operation, TimePoint due) {
-        TimerId& timer = timers_[operation];  // first: without it, nobody could forget `due`
+        // Allocate the entry first. If that failed after schedule(), nobody could cancel the timer.
+        TimerId& timer = timers_[operation];
         timer = due_.schedule(due, operation);
     }
     // Returns false, and has no effect, for an operation without a deadline.

@@ -17,14 +17,16 @@
 namespace memberlist::endpoint {
 
 struct Seed {
-    std::string text;  ///< As written. Failures are reported under it.
+    std::string text;  ///< The seed as the user wrote it. Failures are reported under this text.
     std::string name;  ///< The node's name, if given.
     std::string host;  ///< A host name or an IP literal, a zone included.
     std::uint16_t port = 0;
     bool has_service_prefix = false;
-    bool has_port = false;  ///< With a service prefix, it then replaces the ports of the records.
+    /// Whether the text names a port. With a service prefix, that port replaces the ports of the
+    /// SRV records.
+    bool has_port = false;
 
-    // Error: `invalid_argument`, with the text and what is wrong with it.
+    // Fails with `invalid_argument`, whose message quotes the text and says what is wrong with it.
     static Result<Seed> parse(std::string_view text, std::uint16_t default_port);
 
     // Whether the host is the name of a service, whose SRV records name hosts and ports:
@@ -32,15 +34,15 @@ struct Seed {
     // "_name._tag.service.consul".
     bool is_service() const { return has_service_prefix || host.starts_with('_'); }
 
-    // The address of an IP literal; nullopt for a host name. Error: `resolve_failed`, this host
-    // does not have the zone.
+    // The address of an IP literal, or nullopt for a host name. Fails with `resolve_failed` if this
+    // machine does not have the IPv6 zone that the literal names.
     Result<std::optional<SocketAddress>> literal_address() const;
     // The error for a host that has no address.
     Error resolve_error(std::string_view reason) const;
 };
 
-// Remembers seeds as texts, since a name may mean another address later. Bounded; the oldest go
-// first.
+// Remembers seeds as texts, since a name may resolve to another address later. Beyond `seeds_max`,
+// the oldest seed is forgotten.
 class SeedMemory {
 public:
     explicit SeedMemory(std::size_t seeds_max) : seeds_max_(seeds_max) {}
@@ -49,7 +51,7 @@ public:
     void remember(const std::string& text);
     // Notes that the seed has led to the cluster. No effect on a seed that is not remembered.
     void prove(const std::string& text);
-    // Oldest first.
+    // All remembered seeds, oldest first.
     std::vector<std::string> texts() const;
     // The seeds with a host name that have led to the cluster.
     std::vector<std::string> proven_names() const;

@@ -12,7 +12,8 @@ namespace memberlist::endpoint {
 
 namespace {
 
-// Copying that many bytes to new memory takes about 1 ms.
+// A large user message is copied in slices of this size. Copying one slice to new memory takes
+// about 1 ms.
 constexpr std::size_t copied_per_slice = std::size_t{1} << 20;
 
 }  // namespace
@@ -32,8 +33,9 @@ Result<Next> Answering::on_message(StreamHandle& stream, const wire::StreamMessa
         message);
 }
 
-// As in Go, our state goes out as it was before the merge, with the join flag of the request. A
-// relayed state follows the merge, so that a waiting stream holds no unpacked message.
+// As in Go, our state goes out as it was before the merge, with the join flag of the request. An
+// answer that needs the StateRelay is sent only after the merge, so that the stream holds no
+// unpacked message while it waits for the relay.
 Next Answering::answer_push_pull(StreamHandle& stream, const wire::PushPull& remote) {
     stream.renew_deadline();
     if (remote.join) stream.note_join();
@@ -60,7 +62,9 @@ Result<Next> Answering::resume(StreamHandle& stream, const wire::StreamMessage& 
 
 Next Answering::answer_ping(StreamHandle& stream, const wire::Ping& ping) {
     if (!ping.node.empty() && ping.node != own_name_) {
-        const bool seeks_itself = ping.node == ping.source.name;  // see OwnNamePing
+        // A node that pings its own name is testing whether this address leads back to itself (see
+        // OwnNamePing), which is not worth a warning.
+        const bool seeks_itself = ping.node == ping.source.name;
         swim_.peer_log().refuse(Errc::unknown_node, seeks_itself ? LogLevel::debug : LogLevel::warn,
                                 "Got ping for unexpected node {node}",
                                 {{"node", ping.node}, {"from", stream.peer()}});
@@ -72,7 +76,8 @@ Next Answering::answer_ping(StreamHandle& stream, const wire::Ping& ping) {
     return Next::finish;
 }
 
-// Go does not tell its delegate of an empty message on a stream.
+// Copies one slice of a user message, and announces the message once it is complete. An empty
+// message is not announced, because Go does not tell its delegate of an empty message on a stream.
 Next Answering::deliver(const StreamHandle& stream, const wire::UserData& user) {
     const BytesView rest = user.payload.subspan(payload_.size());
     payload_.reserve(user.payload.size());

@@ -1,5 +1,5 @@
-// Answering: a stream that a peer opened: a push/pull, a ping, or a user message (Go: net.go
-// handleConn).
+// Answering: the conversation on a stream that a peer has opened, for a push/pull, a ping, or a
+// user message (Go: net.go handleConn).
 #pragma once
 
 #include <string>
@@ -30,8 +30,9 @@ private:
     core::Effects& effects_;
     StateRelay& relay_;
     bool is_answer_relayed_ = false;
-    std::optional<core::TableMerge> merge_;  // of a push/pull
-    Bytes payload_;                          // the part of a user message that has been copied
+    // the progress of merging the peer's state, in a push/pull
+    std::optional<core::TableMerge> merge_;
+    Bytes payload_;  // the part of a user message that has been copied
 };
 
 }  // namespace memberlist::endpoint

@@ -6,7 +6,8 @@ namespace memberlist::endpoint {
 
 namespace {
 
-// Nobody waits for a kept stream: it may never end, and its peer repeats what we do not confirm.
+// Returns a predicate for the streams that have been busy after `since`. A kept stream never counts
+// as busy: it may never end, and its peer repeats what we do not confirm.
 auto busy_since(const SessionTable& table, TimePoint since) {
     return [&table, since](StreamId id) {
         const Session& session = table.at(id);
@@ -53,7 +54,9 @@ bool BackPressure::must_pause(StreamId id) const {
         return false;
     if (!session.is_accepted() || session.is_at_work()) return false;
     const auto& siblings = table.accepted().of_address(session.peer.ip);
-    // Passing a stream that stalls does it no harm, so that needs less patience than closing it.
+    // Pause this stream if an older stream of the same address is busy. Overtaking a stalled stream
+    // does that stream no harm, so we wait only a quarter of the time that we would wait before
+    // closing it.
     return std::any_of(siblings.begin(), siblings.find(id),
                        busy_since(table, now - limits.accepted_grace / 4));
 }

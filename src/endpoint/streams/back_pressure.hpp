@@ -1,7 +1,7 @@
 // Decides which accepted streams stay unread for now, so that none is closed because we are slow.
 //
 // A stream is busy while we work on its message or leave it unread, and while it brings
-// `progress_bytes` per StreamLimits::accepted_grace. A busy stream keeps its place, and newcomers
+// `progress_bytes` per StreamLimits::accepted_grace. A busy stream keeps its slot, and new streams
 // wait for it. Go reads all streams at once, without a bound.
 #pragma once
 
@@ -13,12 +13,14 @@ namespace memberlist::endpoint {
 inline constexpr std::size_t progress_bytes = 16 * 1024;
 
 enum class Admission : std::uint8_t {
-    open,  ///< The newcomer need not wait.
-    busy,  ///< It should wait for busy streams to end.
-    full,  ///< It would be refused: the slots are taken by streams that are idle, but young.
+    open,  ///< The new stream need not wait.
+    busy,  ///< The new stream should wait for busy streams to end.
+    /// The new stream would be refused: the slots are taken by streams that are idle, but too young
+    /// to be closed.
+    full,
 };
 
-// A view of the table at one moment.
+// Answers questions about the SessionTable as it is at `now`.
 struct BackPressure {
     const StreamLimits& limits;
     const SessionTable& table;
@@ -26,10 +28,12 @@ struct BackPressure {
     std::size_t members = 1;
 
     Admission admission(const IpAddress& from) const;
-    // The stream that would make room for one from `from`: the oldest that is not busy.
+    // The stream that would be closed to make room for a new stream from `from`: the oldest that is
+    // not busy.
     std::optional<StreamSlots::Candidate> candidate(const IpAddress& from) const;
-    // Once half of StreamLimits::held_bytes_max is used, the large messages of each address are
-    // read one after the other. Otherwise they could fill the rest before any is complete.
+    // Whether the shell should leave this stream unread for now. Once half of
+    // StreamLimits::held_bytes_max is used, the large messages of each address are read one after
+    // the other. Otherwise partial messages could fill the other half before any is complete.
     bool must_pause(StreamId id) const;
 };
 

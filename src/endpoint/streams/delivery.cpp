@@ -10,7 +10,7 @@ Result<Next> Delivery::open(StreamHandle& stream) {
     return Next::flush;
 }
 
-// Only a peer that speaks before we do: nobody answers a user message.
+// Nobody answers a user message, so any message from the peer is an error.
 Result<Next> Delivery::on_message(StreamHandle&, const wire::StreamMessage&) {
     return Error{Errc::unknown_message_type, "unexpected reply"};
 }

@@ -1,5 +1,5 @@
-// Delivery: a reliable user message. Done when it is written, not when it is read (Go: net.go
-// sendUserMsg).
+// Delivery: sends one reliable user message. The operation ends when the message is written, not
+// when the peer has read it (Go: net.go sendUserMsg).
 #pragma once
 
 #include "endpoint/streams/conversation.hpp"

@@ -19,7 +19,8 @@ Result<Next> KeptStream::on_message(StreamHandle& stream, const wire::StreamMess
     return Next::rest;
 }
 
-// Between two messages, the stream may end in any way.
+// Only a failure in the middle of a message is logged. Between two messages, the stream may end in
+// any way.
 void KeptStream::on_failure(StreamHandle& stream, const Error& error) {
     end_ = error;
     if (log_ == nullptr || !stream.has_spoken()) return;

@@ -12,7 +12,8 @@ namespace memberlist::endpoint {
 
 class KeptStream final : public Conversation {
 public:
-    // `log` gets unreadable input of an accepted stream. Null for one that we dial.
+    // For an accepted stream, unreadable input is reported to `log`. For a stream that we dial,
+    // `log` is null.
     explicit KeptStream(core::PeerLog* log = nullptr) : log_(log) {}
 
     bool is_kept() const override { return true; }

@@ -46,7 +46,8 @@ void SessionTable::renew_deadline(StreamId id, TimePoint due) {
 
 void SessionTable::hold(Session& session, std::size_t bytes) {
     if (bytes == 0) return;
-    // First, because it may fail for lack of memory.
+    // Update the map first, because it may run out of memory, and the counts must then stay
+    // unchanged.
     if (session.is_accepted()) held_by_source_[StreamSlots::source_of(session.peer.ip)] += bytes;
     session.held_bytes += bytes;
     held_bytes_ += bytes;
@@ -113,7 +114,8 @@ Result<bool> Outgoing::advance(TimePoint now, core::Swim& swim, StateBlocks& blo
         if (!swim.encode(*state_)) return false;
         framed_.emplace(config_, cipher_, std::move(state_->message), role_,
                         wire::KnownParts{std::move(blocks_), std::move(state_->part_ends)});
-        // A member list always shrinks, but the application's state may be compressed already.
+        // Compression always shrinks a member list, but the application's state may be compressed
+        // already.
         const bool is_mostly_user_state = state_->user_state.size() > 4 * swim.state().members.bytes();
         if (is_mostly_user_state && !state_->is_in_parts) framed_->skip_futile_compression();
         state_.reset();

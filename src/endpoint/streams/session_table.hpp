@@ -23,16 +23,16 @@ namespace memberlist::endpoint {
 
 // The message that we send on a stream, while it is being encoded, compressed and encrypted.
 //
-// In a large cluster, that takes hundreds of milliseconds for our full state, so it is done in
-// slices. A small message is complete after the first one. Not thread-safe.
+// In a large cluster, preparing our full state takes hundreds of milliseconds, so the work is done
+// in slices. A small message is complete after the first slice. Not thread-safe.
 class Outgoing {
 public:
     // `message` is encoded already. `config` and `cipher` outlive this object.
     Outgoing(const frame::FrameConfig& config, security::MessageCipher& cipher, frame::StreamRole role,
              Bytes message);
-    // Our full state. If it takes more than one slice, encoding begins only with the second call,
-    // when it is this stream's turn (WorkQueue). Many streams may ask for it at once, and each copy
-    // can take many megabytes.
+    // Sends our full state. If that takes more than one slice, encoding begins only with the second
+    // call of advance(), when it is this stream's turn (WorkQueue). Many streams may ask for the
+    // state at once, and each copy can take many megabytes.
     Outgoing(const frame::FrameConfig& config, security::MessageCipher& cipher, frame::StreamRole role,
              core::LocalState state);
 
@@ -45,20 +45,22 @@ private:
     const frame::FrameConfig& config_;
     security::MessageCipher& cipher_;
     const frame::StreamRole role_;
-    std::optional<core::LocalState> state_;  // until it is encoded
-    bool has_waited_ = false;                // for its turn
+    std::optional<core::LocalState> state_;  // our full state, until it is encoded
+    bool has_waited_ = false;                // whether a large state has waited for its turn
     std::shared_ptr<wire::LzwBlocks> blocks_;
     std::optional<frame::FramedMessage> framed_;
 };
 
-// How far a session has come; the driver moves it on by what its conversation says (Next).
+// How far a session has come. The driver changes the state according to the Next that the
+// conversation returns.
 enum class SessionState : std::uint8_t {
     listening,     ///< Waiting for the peer's message, or still unpacking it.
     working,       ///< The conversation works on the message, in slices.
     awaiting_end,  ///< Waiting for the peer to end the stream; what arrives is discarded.
     resting,       ///< A kept stream on which it is our turn to send.
-    flushing,      ///< Everything is said; the conversation waits until the bytes are out.
-    over,          ///< Everything is said; only the last bytes are still going out.
+    /// We have no more to send. The conversation waits to be told that the bytes are out.
+    flushing,
+    over,  ///< The conversation has ended. Only the last bytes are still going out.
 };
 
 struct Session {
@@ -72,29 +74,37 @@ struct Session {
 
     frame::StreamRole role;
     SocketAddress peer;
-    std::string name;  // of the dialed member, where known
+    std::string name;  // the name of the member that we dialed, if it is known
     std::unique_ptr<Conversation> conversation;
     frame::StreamReader reader;
     SessionState state = SessionState::listening;
-    std::optional<Outgoing> outgoing;            // until it is written
-    std::optional<wire::StreamMessage> message;  // while the conversation works on it
+    std::optional<Outgoing> outgoing;  // our message, until it is written
+    // the peer's message, while the conversation works on it
+    std::optional<wire::StreamMessage> message;
     TimePoint opened{};
-    TimePoint progressed = TimePoint::min();  // see BackPressure
+    // When the stream last made progress. BackPressure uses this to tell busy streams from idle
+    // ones.
+    TimePoint progressed = TimePoint::min();
     TimerId deadline;
-    std::size_t held_bytes = 0;      // received and still needed, or written and not yet sent
-    std::size_t received_bytes = 0;  // of these, the received ones
-    std::size_t credited_bytes = 0;  // of the received ones, those that have put off the deadline
-    bool has_spoken = false;         // the peer has sent something
-    bool is_push_pull = false;       // accepted, and its peer has begun a push/pull
-    bool awaits_slot = false;        // as a push/pull, until its answer is ready
-    bool is_paused = false;          // the shell leaves it unread
-    bool has_failed = false;         // the conversation has been told
+    // The bytes that were received and are still needed, or were written and are not yet sent.
+    std::size_t held_bytes = 0;
+    std::size_t received_bytes = 0;  // the part of `held_bytes` that was received
+    // The part of `received_bytes` that has already earned the stream a later deadline.
+    std::size_t credited_bytes = 0;
+    bool has_spoken = false;    // the peer has sent something
+    bool is_push_pull = false;  // the stream is accepted, and has a slot as a push/pull
+    // A small request that takes its push/pull slot only once its answer is ready.
+    bool awaits_slot = false;
+    bool is_paused = false;   // the shell leaves the stream unread; see BackPressure
+    bool has_failed = false;  // the conversation's on_failure() has been called
 
-    // How the stream ended while we were still at work on its message.
+    // These two fields record an on_end() or an on_closed() that came while we were still at work
+    // on the stream's message. The driver acts on them afterwards.
     bool has_ended = false;
     std::optional<std::error_code> closed;
 
-    // All bytes of the message have arrived, and we are not done with it.
+    // Whether all bytes of the peer's message have arrived, and we are still unpacking or handling
+    // it.
     bool is_at_work() const {
         return state == SessionState::working || (state == SessionState::listening && reader.has_work());
     }
@@ -119,7 +129,7 @@ public:
     void release(Session& session, std::size_t bytes);
 
     const StreamSlots& accepted() const { return accepted_; }
-    // The newest accepted session with a join, even if it has ended.
+    // The id of the newest accepted stream that has carried a join, even if that stream has ended.
     StreamId last_join() const { return last_join_; }
     void note_join(StreamId id) { last_join_ = std::max(last_join_, id); }
     std::size_t dialed() const { return sessions_.size() - accepted_.total(); }
@@ -132,7 +142,7 @@ public:
     // the heaviest address of the heaviest source.
     std::optional<StreamId> largest_accepted() const;
 
-    // In the order in which they were opened.
+    // The ids of all sessions, in the order in which they were opened.
     std::vector<StreamId> ids() const;
 
 private:
@@ -140,7 +150,8 @@ private:
     DeadlineIndex<StreamId> deadlines_;
     StreamSlots accepted_;
     StreamSlots push_pulls_;
-    std::map<IpAddress, std::size_t> held_by_source_;  // of accepted sessions; no zeros
+    // The bytes that accepted sessions hold, by source. A source that holds none has no entry.
+    std::map<IpAddress, std::size_t> held_by_source_;
     std::size_t held_bytes_ = 0;
     std::uint64_t last_id_ = 0;
     StreamId last_join_{};

@@ -1,5 +1,6 @@
-// StateBlocks: keeps the compressed parts of our member list while many peers ask for it, as on a
-// seed. Go compresses the whole list for each. A lone push/pull keeps nothing. Not thread-safe.
+// StateBlocks: caches the compressed parts of our member list while many peers ask for the list, as
+// on a seed. Go compresses the whole list for each peer. Nothing is cached for a single push/pull.
+// Not thread-safe.
 #pragma once
 
 #include <optional>
@@ -15,7 +16,8 @@ public:
     static constexpr std::size_t members_min = 256;
     static constexpr Duration keep_time = std::chrono::milliseconds(250);
 
-    // Call it once for each list that is sent. Null: compress it as a whole.
+    // Returns the cache, or null if the list should be compressed as a whole. Call it once for each
+    // list that is sent.
     std::shared_ptr<wire::LzwBlocks> take(TimePoint now, std::size_t members) {
         const bool is_in_burst = now < std::exchange(expiry_, now + keep_time);
         lists_in_burst_ = is_in_burst ? lists_in_burst_ + 1 : 1;

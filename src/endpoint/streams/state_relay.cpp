@@ -21,7 +21,8 @@ public:
     }
     Result<Next> resume(StreamHandle& stream, const wire::StreamMessage& message) override {
         const auto& reply = std::get<wire::PushPull>(message);
-        // Another cluster may have taken the member's address. Ours lists us, or at least our seed.
+        // A node of another cluster may have taken the member's address. A reply from our own
+        // cluster lists us, or at least another member that has answered us, such as our seed.
         const core::NodeContext& us = relay_.swim_.state();
         const bool is_ours = std::ranges::any_of(reply.nodes, [&](const wire::PushNodeState& node) {
             const auto id = us.members.find(node.name);
@@ -40,10 +41,11 @@ public:
 
 private:
     StateRelay& relay_;
-    const TimePoint round_end_;  // tells the rounds apart
+    const TimePoint round_end_;  // identifies the round that this question belongs to
 };
 
-// A joiner that brings both members and a state has reached another seed already.
+// Whether the answer to this push/pull should wait for a relayed state. A joiner that brings both
+// members and a state has reached another seed already, and needs none.
 bool StateRelay::is_needed_for(const wire::PushPull& request) const {
     const auto* const is_wanted = swim_.state().questions.relays_state;
     return request.join && (request.nodes.size() <= 1 || request.user_state.empty()) &&
@@ -57,7 +59,8 @@ void StateRelay::add_joiner(TimePoint now, StreamId stream, const wire::PushPull
     if (joiners_.empty()) due_ = now;
     joiners_.push_back(stream);
     if (request.nodes.size() != 1) return;
-    // dskit restarts under a new name, and its old one would lead us to the joiner itself.
+    // Do not ask a member that has the joiner's address. A dskit node restarts under a new name, so
+    // its old name would lead us to the joiner itself.
     const core::NodeContext& us = swim_.state();
     const auto address = us.address_in(request.nodes.front().address.bytes, request.nodes.front().port);
     std::erase_if(unasked_, [&](const std::string& name) {
@@ -136,7 +139,7 @@ void StateRelay::advance(TimePoint now, StreamDriver& streams, Actions& out) {
     }
     const core::NodeContext& us = swim_.state();
     if (!state_ && now < round_end_ && (!unasked_.empty() || unanswered_ > 0)) {
-        // The next member is asked if this one stalls.
+        // If the member that we ask now stalls, the next member is asked at this time.
         due_ = std::min(round_end_, now + us.config.tcp_timeout / 5);
         return ask_next(now, streams, out);
     }

@@ -1,10 +1,11 @@
 // StateRelay: fetches the application's state from another member for nodes that join through us
 // (Config::relay_state). Go has no counterpart.
 //
-// It asks with an empty push/pull, which is no join, so one relay never gets its state from
-// another. Joiners share a round of questions and, for `reuse_time`, its result. A round dials only
-// members that have answered us. A new guest has met only its seed, so it pings a few others. The
-// round ends before a joiner with our timeout gives up. Not thread-safe.
+// The relay asks with an empty push/pull, which is no join, so one relay never gets its state from
+// another relay. Nodes that join together share one round of questions and, for `reuse_time`, its
+// result. A round dials only members that have answered us before. If this node has just joined, it
+// has met only its seed, so it first pings a few other members. The round ends before a joiner with
+// our timeout gives up. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -22,11 +23,11 @@ public:
     static constexpr Duration reuse_time = std::chrono::seconds(1);
     static constexpr std::size_t asked_max = 16;
 
-    // Both outlive this object.
+    // `swim` and `effects` must outlive this object.
     StateRelay(core::Swim& swim, core::Effects& effects) : swim_(swim), effects_(effects) {}
 
     bool is_needed_for(const wire::PushPull& request) const;
-    // The stream rests until advance() answers it.
+    // Makes the joiner's stream wait until advance() answers it.
     void add_joiner(TimePoint now, StreamId stream, const wire::PushPull& request);
     void advance(TimePoint now, StreamDriver& streams, Actions& out);
     std::optional<TimePoint> next_deadline() const { return due_; }
@@ -41,12 +42,15 @@ private:
     core::Swim& swim_;
     core::Effects& effects_;
     std::vector<StreamId> joiners_;
-    std::vector<std::string> unasked_;  // the last is next
+    std::vector<std::string> unasked_;  // the members still to ask, from last to first
     std::string last_source_;
     std::size_t unanswered_ = 0;
-    std::optional<TimePoint> acks_due_;  // once the members that have not answered are pinged
+    // Set once we have pinged the members that have never answered us: how long we wait for their
+    // acks.
+    std::optional<TimePoint> acks_due_;
     TimePoint round_end_{};
-    std::shared_ptr<const Bytes> state_;  // empty if nobody has one; null until a round has ended
+    // The application's state. Null until a round has ended, and empty if no member has a state.
+    std::shared_ptr<const Bytes> state_;
     TimePoint expiry_{};
     std::optional<TimePoint> due_;
 };

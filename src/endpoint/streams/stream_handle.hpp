@@ -17,7 +17,7 @@ public:
     StreamId id() const { return id_; }
     TimePoint now() const { return now_; }
     const SocketAddress& peer() const { return session_.peer; }
-    // Of the member that we dialed; empty where it is not known.
+    // The name of the member that we dialed. Empty if the name is not known.
     const std::string& name() const { return session_.name; }
     // Whether note_join() was called for a stream that we accepted after we dialed this peer.
     bool was_joined_since_dial() const;
@@ -31,7 +31,7 @@ public:
     // the message cannot be sealed, or all streams together hold too many bytes, the driver closes
     // the stream and calls on_failure().
     void send(FunctionRef<void(Bytes&)> encode);
-    // The same for our full state, which takes several steps in a large cluster.
+    // Like send(), for our full state, whose encoding takes several steps in a large cluster.
     void send_local_state(bool join);
     // Sends a push/pull that lists nobody, to see what the peer lists.
     void send_empty_state();

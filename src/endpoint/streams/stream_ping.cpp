@@ -29,7 +29,8 @@ void StreamPing::on_failure(StreamHandle& stream, const Error& error) {
     swim_.on_stream_ping_failed(seq_no_, effects_);
     if (is_optional_ || leave_explains_failure(swim_.state(), stream.name())) return;
     const Logger& log = swim_.state().log;
-    // As in Go, a failed dial is no error: it is what a crash looks like.
+    // As in Go, a failed dial is not logged as an error, because it is the expected result when a
+    // member has crashed.
     if (!is_connected_)
         return log.debug("Failed to dial for a TCP ping: {error}",
                          {{"error", error}, {"node", stream.name()}});

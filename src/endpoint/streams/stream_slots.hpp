@@ -1,5 +1,5 @@
-// StreamSlots: a bounded number of slots for streams, how many each source holds, and which
-// stream makes room for another.
+// StreamSlots: tracks the streams that occupy a limited number of slots, how many slots each source
+// holds, and which stream should be closed to make room for a new one.
 //
 // Go bounds its push/pulls only in total. Not thread-safe.
 #pragma once
@@ -19,7 +19,7 @@ public:
     using Ids = std::set<StreamId>;  // oldest first, since ids grow
 
     void add(const IpAddress& ip, StreamId id);
-    // No effect on a stream that has no place.
+    // No effect on a stream that has no slot.
     void remove(const IpAddress& ip, StreamId id);
 
     std::size_t total() const { return all_.size(); }
@@ -35,14 +35,14 @@ public:
 
     struct Candidate {
         StreamId id;
-        bool at_once = false;  // no matter how young it is
+        bool at_once = false;  // close the stream even if it is younger than `accepted_grace`
     };
     // The oldest stream of all.
     std::optional<Candidate> oldest() const;
-    // The oldest stream of the busiest address of the source of `ip`: the hosts of a LAN share one
-    // source, and none of them may shut out the others. `at_once` if that address then still has at
-    // least as many streams as `ip`. Otherwise a busy address could renew its streams before any of
-    // them is old enough to go.
+    // The oldest stream of the busiest address within the source of `ip`. The hosts of a LAN share
+    // one source, and none of them may shut out the others. Sets `at_once` if the busiest address
+    // has at least two more streams than `ip`. Without that, a busy address could renew its streams
+    // before any of them is old enough to be closed.
     std::optional<Candidate> oldest_of_busiest(const IpAddress& ip) const;
 
 private:
