@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
 #include "base/overloaded.hpp"
 #include "endpoint/drop_lines.hpp"
 #include "endpoint/streams/push_pull_exchange.hpp"
@@ -48,6 +49,7 @@ Next Answering::answer_push_pull(StreamHandle& stream, const wire::PushPull& rem
 Result<Next> Answering::resume(StreamHandle& stream, const wire::StreamMessage& message) {
     if (const auto* user = std::get_if<wire::UserData>(&message)) return deliver(stream, *user);
     const auto& remote = std::get<wire::PushPull>(message);
+    MEMBERLIST_ASSERT(merge_.has_value());
     const auto merged = swim_.merge(stream.now(), stream.peer(), remote, *merge_, effects_);
     if (merged && *merged && is_answer_relayed_) {
         relay_.add_joiner(stream.now(), stream.id(), remote);

@@ -36,6 +36,8 @@ void SessionTable::erase(StreamId id) {
     push_pulls_.remove(session->peer.ip, id);
     deadlines_.cancel(session->deadline);
     sessions_.erase(id);
+    MEMBERLIST_ASSERT(push_pulls_.total() <= accepted_.total() && accepted_.total() <= sessions_.size());
+    MEMBERLIST_ASSERT(!sessions_.empty() || (held_bytes_ == 0 && held_by_source_.empty()));
 }
 
 void SessionTable::renew_deadline(StreamId id, TimePoint due) {
@@ -60,12 +62,14 @@ void SessionTable::release(Session& session, std::size_t bytes) {
     held_bytes_ -= bytes;
     if (!session.is_accepted()) return;
     const auto source = held_by_source_.find(StreamSlots::source_of(session.peer.ip));
+    MEMBERLIST_ASSERT(source != held_by_source_.end() && source->second >= bytes);
     source->second -= bytes;
     if (source->second == 0) held_by_source_.erase(source);
 }
 
 void SessionTable::mark_push_pull(StreamId id) {
     Session& session = *find(id);
+    MEMBERLIST_ASSERT(session.is_accepted() && !session.is_push_pull);
     session.is_push_pull = true;
     push_pulls_.add(session.peer.ip, id);
 }
