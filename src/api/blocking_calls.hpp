@@ -36,7 +36,8 @@ Result<endpoint::Finish> wait_for_send(RunningNode& node, endpoint::SendReliable
 // call of the filter that is in progress.
 Result<endpoint::Finish> wait_for_owner(RunningNode& node, OwnerRequests::Arguments arguments);
 
-// The `alternative` for a caller that does not know the name of its function.
+// The `alternative` text for wait_for() if its caller does not know which blocking function of
+// Memberlist was called.
 inline constexpr std::string_view any_start_function =
     "the start_ function of the same name, or another thread";
 

@@ -77,7 +77,8 @@ private:
         std::size_t bytes = 0;
         BroadcastFinished on_finished;
     };
-    // A message that was larger than `room_max_` when it was queued.
+    // A message that, when it was queued, was larger than any call of take() had had room for
+    // (`room_max_`).
     struct Oversized {
         std::string key;
         std::size_t message_bytes = 0;

@@ -18,7 +18,8 @@ public:
     std::uint64_t push(const EventQueue::Record& record);
     // Ends all queues, because the node has stopped.
     void end() { end_each(&EventQueue::end); }
-    // See EngineListener::on_abandoned().
+    // Ends all queues without calling their waiting readers, because the application's context is
+    // being destroyed (see EngineListener::on_abandoned()).
     void abandon() { end_each(&EventQueue::abandon); }
 
 private:

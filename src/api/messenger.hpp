@@ -64,7 +64,8 @@ public:
         request_handlers_.set(std::move(topic), std::move(handler));
     }
     void set_restart_handler(RestartHandler handler) { restart_handlers_.set({}, std::move(handler)); }
-    // Calls `task` with the time, on the engine's thread, or else counts a message as failed.
+    // Posts `task` to the engine's thread, which calls it with the current time. If the engine has
+    // stopped or memory runs out, one message is counted as failed.
     template <class Task>
     void submit(Task task) {
         engine().post([this, failed = never_queued_, run = std::move(task)](std::error_code refused) mutable {
@@ -83,7 +84,8 @@ public:
     // Queues the message of an operation that start() has opened. An error ends the operation
     // through finish(), like any other result.
     void begin(OpId id, Result<messaging::Outgoing>&& message);
-    // Call it after each input to core(), so that the next turn is taken in time.
+    // Schedules the next take_turn() for when messaging has work. Call this after each input to
+    // core().
     void wake();
     // Calls the handlers for the messages of a member whose leave is about to be reported. Waiting
     // user messages are reported too, because their senders are unknown and may include that
@@ -95,7 +97,7 @@ public:
     // At shutdown, sends all messages that can go out without waiting. Call it only from a command
     // posted to the engine.
     void flush_packets();
-    // Takes no more turns, and releases the handlers.
+    // Stops all further sending and delivering, and releases the application's handlers.
     void abandon();
     // Like abandon(), but also ends the open calls.
     void stop();
@@ -164,9 +166,11 @@ private:
     const std::shared_ptr<std::atomic<std::uint64_t>> never_queued_ =
         std::make_shared<std::atomic<std::uint64_t>>(0);
     const std::shared_ptr<TurnScheduler> turns_;
-    Slice slice_;  // the time budget of the current or the last turn
+    // The time budget for calling the application in the current or the last take_turn().
+    Slice slice_;
     std::optional<Slice> slice_between_turns_;
-    // Operations that have ended, and whose completions wait for a Slice with time left.
+    // Operations that have ended, but whose completions were put off because the time budget for
+    // calling the application (Slice) was used up.
     std::list<endpoint::Finish> finished_;
     struct {
         Duration left{};

@@ -40,8 +40,8 @@ std::shared_ptr<RunningTable> OpenTables::make(std::string_view name, const Tabl
                             .limits = limits,
                             .timing = timing_,
                             .packet_bytes = packet_bytes - std::min(packet_bytes, envelope_bytes),
-                            // Adding `closed_` makes a table that is closed and opened again draw a
-                            // different epoch.
+                            // Adding `closed_`, the number of tables closed so far, makes a table
+                            // that is opened again draw a new epoch (the random id of one opening).
                             .rng = Rng(shared.hash(topic) + closed_),
                             .knowledge = this};
     const std::string_view label = tables_.size() < labels_max ? name : std::string_view();
@@ -65,7 +65,7 @@ std::shared_ptr<RunningTable> OpenTables::open(std::string_view name, const Tabl
     const auto table = make(name, limits, status);
     tables_.emplace(name, table);
     // Register the handlers before the table sends anything. Without them, the node would refuse
-    // requests for the table, which tells the other members that this epoch has ended.
+    // requests for the table, which tells the other members that we have closed it.
     const std::string topic = topic_of_table(name);
     node_.messenger().set_handler(topic,
                                   [table](const TopicMessage& message) { table->on_message(message); });
@@ -76,8 +76,8 @@ std::shared_ptr<RunningTable> OpenTables::open(std::string_view name, const Tabl
     return handle_to(table);
 }
 
-// Without the table's handlers, the node refuses the next compare, which tells the other members
-// that we have closed the table.
+// Removes the table's handlers. The node then refuses other members' next requests to compare the
+// table, which tells those members that we have closed it.
 void OpenTables::close(RunningTable& table) {
     std::unique_lock lock(mutex_);
     const auto found = tables_.find(table.name());

@@ -1,5 +1,5 @@
-// OpenTables: the open tables of a node, by name. It also gives the tables access to what the node
-// knows about which members read requests.
+// OpenTables: holds the open replicated tables of a node, by name. It also tells the tables which
+// members are known to answer requests, which plain Go members do not.
 #pragma once
 
 #include <map>
@@ -18,9 +18,9 @@ public:
     // --- for any thread ---
     // See Memberlist::table(). The result keeps the RunningNode in memory.
     std::shared_ptr<RunningTable> open(std::string_view name, const TableLimits& limits);
-    // See Table::close(). Ignores a table that is not open.
+    // Implements Table::close(). Ignores a table that is not open.
     void close(RunningTable& table);
-    // See Stats::tables.
+    // Returns the statistics of the open tables, for Stats::tables.
     std::vector<TableStats> stats() const;
     void wake_all() const;
 
@@ -28,11 +28,12 @@ public:
     void on_event(const Event& event) const;
     void set_disputed_members(const DisputedMembers& members);
     const DisputedMembers& disputed_members() const { return disputed_members_; }
-    // See RunningTable::cancel_sync().
+    // Cancels a Table::sync() of any open table. Returns false if `id` is no such operation.
     bool cancel_sync(OpId id) const;
     void stop() const;
 
-    // See messaging::Capabilities.
+    // These functions read and update whether a member is known to understand requests, or to
+    // ignore them as a plain Go member does (messaging::Capabilities).
     bool reads_requests(const std::string& member) const;
     void note_request_or_answer(const std::string& member);
     bool ignores_requests(const std::string& member) const override;

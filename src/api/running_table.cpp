@@ -92,12 +92,13 @@ void RunningTable::add_to(TableStats& stats) {
 }
 
 void RunningTable::close() {
-    // After a fork, the watchers and syncs may be frozen in the middle of a turn, so the child
-    // leaves them alone.
+    // In the child of a fork, the watchers and the open sync() calls may be half changed by a
+    // thread that no longer exists, so the child leaves them alone.
     if (is_closed_.exchange(true) || node_.engine().is_left_behind()) return;
     node_.engine().post([this, kept = shared_from_this()](std::error_code refused) {
         stop();
-        if (refused) return;  // the node has stopped, and ends the syncs itself
+        // A node that has stopped ends the open sync() calls itself.
+        if (refused) return;
         if (unsent_) report(*unsent_);
         tables::Outputs last;
         apply([&](TimePoint now) {
@@ -196,7 +197,8 @@ void RunningTable::send(const tables::Outputs::Send& message) {
 
 void RunningTable::ping(const std::string& member, tables::LogicalTime id) {
     const auto target = node_.view().find(member);
-    if (!target) return;  // the member is gone, and its inquiry has ended too
+    // If the member is gone, the Replicator no longer waits for the result of this ping.
+    if (!target) return;
     const auto on_ack = [this, member, id](TimePoint now, const endpoint::Finish& finish) {
         using tables::Presence;
         Presence presence = finish.error.code ? Presence::silent : Presence::acks;
@@ -237,15 +239,17 @@ void RunningTable::call_watchers() {
     wake();
 }
 
-// `limit_exceeded` is treated like success: the sync has fetched all that fits, and waits for the
-// watchers before it reports its result.
+// Called when the Replicator has finished fetching for a Table::sync(). `limit_exceeded` is treated
+// like success: the call has fetched all that fits, and reports its result only after the watchers
+// have seen those entries.
 void RunningTable::on_sync_over(OpId id, const Error& result) {
     if (result.code && result.code != Errc::limit_exceeded) return end_sync(id, result);
     syncs_[id].fetched = Fetched{.result = result, .round = watchers_.round_for(view())};
 }
 
-// Ends the syncs whose entries the watchers have seen, or whose deadlines have passed. These
-// deadlines need no timer: while the watchers are behind, one turn follows the other.
+// Ends the Table::sync() calls whose entries the watchers have seen, or whose deadlines have
+// passed. These deadlines need no timer: while the watchers are behind, the table's work is
+// rescheduled without a pause.
 void RunningTable::end_fetched_syncs() {
     for (auto next = syncs_.begin(); next != syncs_.end();) {
         const auto& [id, sync] = *next++;

@@ -45,30 +45,33 @@ public:
     void add_to(TableStats& stats);
     // Called by OpenTables, after it has stopped passing events and messages to this table.
     void close();
-    // Schedules a turn of this table as soon as possible.
+    // Makes the engine's thread do this table's pending work as soon as possible.
     void wake() { turns_->wake(); }
 
     // --- for the engine's thread ---
     void on_event(const Event& event);
     void on_message(const TopicMessage& message);
     void on_request(const TopicRequest& request);
-    // Called during another table's turn. It takes no lock, because only the engine's thread
-    // touches the inquiries.
+    // Whether this table is testing if `member` ignores all requests (tables/inquiries.hpp). Other
+    // tables call this while they work. It takes no lock, because only the engine's thread touches
+    // the state of those tests.
     bool is_inquiring(const std::string& member) const { return core_.is_inquiring(member); }
-    // Cancels a sync, whose operation the caller must then complete. Returns false if the operation
-    // is no sync of this table.
+    // Cancels a call of Table::sync(), whose operation the caller must then complete. Returns false
+    // if `id` is not such a call on this table.
     bool cancel_sync(OpId id);
     void stop();
 
 private:
-    // A sync that has fetched its entries, and ends when the watchers have seen them.
+    // A call of Table::sync() that has fetched the other members' entries. The call ends when the
+    // table's watchers have seen those entries.
     struct Fetched {
         Error result;
         TableWatchers::Round round = 0;
     };
     struct Sync {
         std::optional<TimePoint> deadline;
-        std::optional<Fetched> fetched{};  // empty while the Replicator still works on the sync
+        // Empty while the Replicator is still fetching entries for this call of Table::sync().
+        std::optional<Fetched> fetched{};
     };
 
     void apply(FunctionRef<void(TimePoint now)> input);
@@ -92,7 +95,7 @@ private:
     std::atomic<bool> is_closed_{false};
     std::shared_ptr<TurnScheduler> turns_;
     std::atomic<std::uint64_t> failed_pulls_{0};
-    // The outputs of a turn that ran out of memory before it had sent them all. They are kept,
+    // The Replicator's outputs, if memory ran out before all of them were sent. They are kept,
     // because the Replicator awaits a result for each request in them.
     std::optional<tables::Outputs> unsent_;
     std::size_t sent_ = 0;

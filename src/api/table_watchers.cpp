@@ -50,7 +50,8 @@ TableWatchers::Walk TableWatchers::walk_between(SharedView before, const tables:
     return walk;
 }
 
-// Fills `calls_` with the calls for the next few changes of the current writer.
+// Fills `calls_` with the watcher calls for the next few changes among the entries of the member
+// that `walk` is comparing.
 void TableWatchers::find_calls(Walk& walk) {
     constexpr std::size_t batch = 64;
     const std::string_view writer = walk.writers.back();
@@ -95,7 +96,8 @@ void TableWatchers::add_calls(Call call, std::vector<Call>& calls) const {
     add_those_at(call.key);
 }
 
-// Begins the walk of the next newcomer, or ends the round.
+// Called when two views have been compared completely. Begins to tell the next new watcher all
+// existing entries, or ends the round if no new watcher is left.
 void TableWatchers::end_walk() {
     if (newcomers_.empty()) {
         walk_.reset();
@@ -110,9 +112,9 @@ void TableWatchers::end_walk() {
     newcomers_.pop_front();
 }
 
-// Removes ended watchers from `by_key_`. A round must not cost time for each watcher, so we sweep
-// the whole map only when it has doubled. Dropping ended watchers from the front is enough to
-// notice that no watcher is left.
+// Removes ended watchers from `by_key_`. Reporting a change must not cost time for each watcher, so
+// we sweep the whole map only when it has doubled. Dropping ended watchers from the front is enough
+// to notice that no watcher is left.
 void TableWatchers::forget_ended() {
     const auto has_ended = [](const auto& entry) { return entry.second->has_ended(); };
     by_key_.erase(by_key_.begin(), std::ranges::find_if_not(by_key_, has_ended));

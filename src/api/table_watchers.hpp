@@ -1,4 +1,4 @@
-// TableWatchers: tells the watchers of a table what changes, in steps of at most one call.
+// TableWatchers: tells the watchers of a table what changes. Each step() calls at most one watcher.
 //
 // The work proceeds in rounds. A round takes the table's latest view, and walks once through its
 // difference to the previous round's view, for all watchers together. Then the round tells each new
@@ -30,7 +30,8 @@ public:
     // Does a little work. Returns false if there is no work, because all watchers have seen
     // `latest`. After std::bad_alloc, the next step tries the same work again.
     bool step(const SharedView& latest);
-    // The round after which the present watchers have seen `latest`, or a later view.
+    // Returns the number of the round (one pass over the table's changes) after which the present
+    // watchers have seen `latest`, or a later view.
     Round round_for(const SharedView& latest) const { return round_ + (needs_round(latest) ? 1 : 0); }
     bool has_finished(Round round) const { return round < round_ || (round == round_ && !walk_); }
 
@@ -41,11 +42,13 @@ private:
         // A new watcher, which is the only one that this walk tells. If null, the walk tells the
         // watchers in `by_key_`.
         SharedWatcher newcomer;
-        // The writers whose maps are left to compare. The current writer is the last.
+        // The members whose written entries are still to be compared between the two views. The
+        // member being compared now is the last in the list.
         std::vector<std::string_view> writers{};
         std::string_view next_key{};
     };
-    // One pending call of a watcher. The strings point into the table views of the current walk.
+    // One pending call of a watcher. The strings point into the two table views that `walk_`
+    // compares.
     struct Call {
         TableWatcher* watcher = nullptr;
         std::string_view writer;
@@ -61,16 +64,20 @@ private:
     void end_walk();
     void forget_ended();
 
-    std::list<SharedWatcher> waiting_;    // new watchers that wait for their first round
-    std::list<SharedWatcher> newcomers_;  // new watchers that wait for their own walk in this round
+    // New watchers, which wait until the next pass over the table's changes begins.
+    std::list<SharedWatcher> waiting_;
+    // New watchers that are still to be told all existing entries of `view_`.
+    std::list<SharedWatcher> newcomers_;
     std::multimap<std::string_view, SharedWatcher> by_key_;
     // The lengths of all prefixes in `by_key_`, and perhaps of prefixes that are no longer watched.
     std::set<std::size_t> prefix_lengths_;
     std::size_t size_after_sweep_ = 0;  // the size of `by_key_` after forget_ended() last swept it
     Round round_ = 0;
-    SharedView view_;           // the view of round `round_`; null if nobody watches
-    std::optional<Walk> walk_;  // empty between rounds
-    std::vector<Call> calls_;   // the pending calls, made from last to first
+    // The state of the table that round number `round_` reports. Null if nobody watches.
+    SharedView view_;
+    // The comparison of two views that is in progress, if any.
+    std::optional<Walk> walk_;
+    std::vector<Call> calls_;  // the pending calls, made from last to first
 };
 
 }  // namespace memberlist::api

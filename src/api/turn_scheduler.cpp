@@ -26,8 +26,8 @@ void TurnScheduler::wake() try {
     change_state(State::posted, State::idle);  // the next call of wake() tries again
 }
 
-// The timer is only ever moved to an earlier time. Under load, postponing it would cost more than
-// an early turn now and then.
+// The timer is only ever moved to an earlier time. Under load, postponing the timer would cost more
+// than calling the TurnTaker too early now and then.
 void TurnScheduler::wake_at(TimePoint due) {
     if (due >= timer_due_.load() || state_ == State::stopped) return;
     if (due == turn_at_once || due <= node_.engine().now()) return wake();
@@ -67,8 +67,8 @@ void TurnScheduler::set_timer(TimePoint due) {
     }
 }
 
-// A timer that has failed, other than by a shutdown or a cancel, also leads to a turn, which sets a
-// new timer.
+// Called when the timer ends. A timer that has failed, other than by a shutdown or a cancel, is
+// treated like one that has expired: the TurnTaker is called, and a new timer is set afterwards.
 void TurnScheduler::on_timer(OpId timer, std::error_code error) {
     if (error == Errc::shutting_down) return taker_.on_stopped();
     forget_timer(timer);

@@ -22,9 +22,9 @@ public:
 
     void wake();
     void wake_at(TimePoint due) override;
-    // No turn begins after this.
+    // After this call, no further call of TurnTaker::take_turn begins.
     void stop() { state_ = State::stopped; }
-    // Whether a turn runs, and nobody has asked for another yet.
+    // Whether TurnTaker::take_turn is running now, and nobody has asked for another call of it yet.
     bool is_running() const { return state_ == State::running; }
 
 private:
@@ -61,7 +61,9 @@ public:
     TimePoint now() const { return now_; }
 
 private:
-    static constexpr int calls_max = 256;  // ends the slice even if the clock stands still
+    // A Slice is also used up after this many calls of the application, so that it ends even if the
+    // clock stands still.
+    static constexpr int calls_max = 256;
 
     TimePoint now_;
     TimePoint end_;

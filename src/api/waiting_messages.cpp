@@ -29,10 +29,11 @@ void WaitingMessages::on_message(UserMessage&& message) {
             {{"count", messages_.size()}, {"bytes", bytes_}});
 }
 
-// Returns whether the handler took most of the node's time while it ran for its last
-// `probe_timeout`. The share of one step cannot reveal that: a step has at most 16 packets, so a
-// handler of a millisecond never uses up its share, however far the node falls behind. A shorter
-// backlog costs no ping, so its messages keep their order with other events.
+// Returns whether the message handler has been running for more than half of the time. This is
+// evaluated whenever the handler's total running time reaches `probe_timeout`. The time limit for
+// one step (`share_`) cannot reveal such a load: a step has at most 16 packets, so a handler of a
+// millisecond never reaches that limit, however far the node falls behind. A shorter backlog costs
+// no ping, so its messages keep their order with other events.
 bool WaitingMessages::has_been_busy_for_long() {
     if (handling_time_ < probe_timeout_) return false;
     const TimePoint now = host_.now();
@@ -40,16 +41,17 @@ bool WaitingMessages::has_been_busy_for_long() {
     return std::exchange(handling_time_, {}) > elapsed / 2;
 }
 
-// Asks for a turn again, in case the last ask_for_turn() failed for lack of memory.
+// Asks the host again to call take_turn(), in case the last ask_for_turn() failed for lack of
+// memory.
 void WaitingMessages::on_step() {
     if (messages_.empty()) return;
     may_have_work_ = true;
     host_.ask_for_turn();
 }
 
-// Reports nothing until the node has no other work, or the pause is over. A socket is read a few
-// packets at a time, so with only one such read between two slow callbacks, the socket's buffer
-// would fill up and lose the pings.
+// Gives waiting messages to the application, but only once the node has no other work or
+// `pause_end_` has passed. A socket is read a few packets at a time, so with only one such read
+// between two slow callbacks, the socket's buffer would fill up and lose the pings.
 TimePoint WaitingMessages::take_turn() {
     const bool is_node_busy = std::exchange(may_have_work_, false) || host_.has_unread_packets();
     if (!is_node_busy || host_.now() >= pause_end_) {

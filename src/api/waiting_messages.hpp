@@ -53,7 +53,8 @@ public:
     // Reports waiting messages, unless the node has other work. Returns when the next turn is due:
     // `turn_at_once` or `no_turn`.
     TimePoint take_turn();
-    // Reports the oldest message, even out of turn. Returns false if none was waiting.
+    // Gives the oldest message to the application now, without waiting for take_turn(). Returns
+    // false if none was waiting.
     bool report_next();
     // Drops the messages that still wait.
     void on_stopped();
@@ -72,8 +73,8 @@ private:
     // Whether the node has taken a step, or we have reported messages, since the last call of
     // take_turn(). Streams and long work take several steps, so the node may then have more to do.
     bool may_have_work_ = false;
-    // When the pause between turns ends even if the node is still busy, so that a flood of packets
-    // cannot starve the application.
+    // The time at which take_turn() reports messages again even if the node is still busy, so that
+    // a flood of packets cannot starve the application.
     TimePoint pause_end_{};
     // The time that the handler has spent on messages that did not wait, added up since
     // `handling_since_`.

@@ -1,4 +1,5 @@
-// Advice on ordinary mistakes that both a node and the tools give, and how they recognize them.
+// Advice on common user mistakes, and the checks that recognize those mistakes. Shared by the
+// library and the command-line tools.
 #pragma once
 
 #include <algorithm>

@@ -1,9 +1,10 @@
 // call_back(): how a node calls the application's handlers, delegates, sinks and completions.
 //
-// Asio's programs catch around run() and go on. If an exception unwound a node's step, the node
-// would lose the rest of that step, such as its next wait for packets. So on the application's
-// executor, the exception is caught here, and a task of its own throws it again. Elsewhere nothing
-// is caught: a core dump then shows the thrower, and a failed assertion ends its test.
+// Programs that use Asio often catch exceptions around run() and go on. If an exception unwound a
+// node's step, the node would lose the rest of that step, such as its next wait for packets. So on
+// the application's executor, the exception is caught here, and a task of its own throws it again.
+// Elsewhere nothing is caught: a core dump then shows the thrower, and a failed assertion ends its
+// test.
 //
 // A std::bad_alloc always passes, because the node has its own way to go on (net/step_loop.hpp).
 #pragma once

@@ -69,8 +69,9 @@ void CallbackTimer::warn_if_slow(const Logger& log) {
 }
 
 void CallbackTimer::on_deadline(TimePoint now, TimePoint due) {
-    // No single stretch needs to be slow: many short ones, such as one for each stream of a burst,
-    // can run before the node gets to its timer and its socket again. So check their sum, too.
+    // The node can be late although no single step was slow: many short steps, such as one for each
+    // stream of a burst, can run before the node gets to its timer and its socket again. So check
+    // the sum of their callback times, too.
     const bool is_held_up = due < now - spent_max_ && since_deadline_.total > spent_max_;
     if (is_held_up) cause_of_delay_ = since_deadline_;
     since_deadline_ = {};

@@ -21,21 +21,23 @@ class CallbackTimer {
 public:
     CallbackTimer(Duration probe_timeout, std::function<TimePoint()> now);
 
-    // Runs `work` as a stretch, and times the callbacks that this thread calls meanwhile. Returns
-    // true if a stretch has ended, and false if `work` was nested in an outer stretch.
+    // Runs `work`, and adds up the time of the callbacks that this thread calls meanwhile. Such a
+    // measured period is a "stretch". Returns true if a stretch has ended, and false if `work` was
+    // nested in an outer stretch.
     bool measure(FunctionRef<void()> work);
-    // The time in the callbacks of the current or the last stretch.
+    // The time spent in callbacks during the current or the last outermost call of measure().
     Duration spent() const { return in_stretch_.total; }
-    // Call it after each stretch. Warns, at most once a minute, if the callbacks of that stretch
-    // took long enough to get the node suspected, or if earlier ones have delayed it for as long.
+    // Call this after each outermost measure(). Warns, at most once a minute, if the callbacks in
+    // that call took long enough to get the node suspected, or if earlier callbacks have delayed
+    // the node for as long.
     void warn_if_slow(const Logger& log);
-    // Tells the timer that the current stretch begins at `now`, and handles a deadline of the node
-    // that expired at `due`.
+    // Tells the timer that the work being measured begins at `now`, and handles a deadline of the
+    // node that expired at `due`.
     void on_deadline(TimePoint now, TimePoint due);
 
     // While this object exists, this thread's time counts for a callback of `kind`. If that
     // callback causes another, such as a log sink, each is charged only its own time. Has no effect
-    // outside a stretch.
+    // outside measure().
     class Call {
     public:
         explicit Call(CallbackKind kind);
@@ -66,7 +68,8 @@ private:
     TimePoint last_switch_{};
     Times in_stretch_;
     Times since_deadline_;
-    // The times of the earlier callbacks that made the current stretch late, if any did.
+    // The times of the earlier callbacks that made the node late for its current deadline, if any
+    // did.
     std::optional<Times> cause_of_delay_;
     bool times_metrics_ = false;
     RateLimit warnings_{1, std::chrono::minutes(1)};

@@ -130,7 +130,8 @@ inline constexpr CounterRow counter_rows[] = {
      "Packets and stream messages encrypted, each with a random nonce."},
 };
 
-// The index of a field's row, and its metric. A field without a row does not compile.
+// `row_of` is the index of a Stats field in `counter_rows`, and `metric_of` is the name of that
+// field's metric. A field without a row does not compile.
 template <auto field>
 inline constexpr std::size_t row_of = [] {
     std::size_t index = 0;

@@ -1,5 +1,5 @@
-// DeadlineIndex: schedules entries by due time. Each owner has one; the shell arms a single timer
-// for next().
+// DeadlineIndex: schedules entries by due time. Each class with deadlines has its own index; the
+// event loop arms a single timer for next().
 //
 // Scheduling, canceling and popping are O(log n) on average. They allocate only when the index
 // grows, or shrinks after a burst of entries. Entries due at the same time fire in the order in

@@ -35,8 +35,8 @@ public:
     };
 
     // Refuses new passes, and waits for the existing ones to end. Gives up after some seconds,
-    // because a pass may never end: its holder may be the caller itself, in a signal handler, or a
-    // thread that Windows has already ended.
+    // because a Pass may never be destroyed: it may belong to the calling thread itself, in a
+    // signal handler, or to a thread that Windows has already ended.
     void close() {
         constexpr int pauses_max = 5'000;
         is_closed_ = true;

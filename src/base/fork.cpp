@@ -27,7 +27,8 @@ std::atomic<unsigned> forks{0};
 std::atomic<unsigned> forking_threads{0};
 std::atomic<unsigned> holding_threads{0};  // threads whose `holds` is not zero
 std::atomic<unsigned> waiting_threads{0};  // threads that wait for a fork to end
-std::atomic<bool> is_gap_owed{false};      // a thread has waited since the last gap
+// Another thread has had to wait for a fork, so the next fork must first pause for `gap`.
+std::atomic<bool> is_gap_owed{false};
 // Concurrent forks take tickets and run one after the other, as they do in the system anyway.
 // Otherwise they would overlap, and leave no gap in which other threads can take locks.
 std::atomic<unsigned> next_ticket{0};
@@ -80,7 +81,8 @@ void before_fork() {
         let_waiting_threads_pass();
     }
     ++forking_threads;
-    // A signal handler may fork while its thread holds a lock for which the others wait.
+    // Do not wait for other threads if this thread holds one of our locks, as it may when a signal
+    // handler forks. The other threads may be waiting for that very lock.
     if (holds > 0) return;
     const auto end = std::chrono::steady_clock::now() + delay_max;
     while (holding_threads > 0 && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(pause);

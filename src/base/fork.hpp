@@ -1,4 +1,5 @@
-// What lets the child of a fork() use the library, although the parent's threads are gone there.
+// Tools that let the child of a fork() use the library, although the parent's threads are gone
+// there.
 //
 // - No lock is lost: a fork waits until no other thread holds a Mutex.
 // - An object with a thread of its own has a ForkDetector. In the child, it refuses all work, and

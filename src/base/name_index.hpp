@@ -93,7 +93,7 @@ public:
 
     std::size_t size() const { return size_; }
     std::size_t places() const { return places_.size(); }
-    // How many places the slowest search for an entry looks at.
+    // How many positions of the hash table the slowest search for an entry examines.
     std::size_t longest_search() const {
         std::size_t longest = 0;
         for (std::size_t at = 0; at < places_.size(); ++at) {

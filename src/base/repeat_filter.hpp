@@ -8,7 +8,7 @@ namespace memberlist {
 
 class RepeatFilter {
 public:
-    // Lets every `every`th repetition pass.
+    // Of the repetitions of a message, one in `every` passes the filter.
     explicit RepeatFilter(unsigned every) : every_(every) {}
 
     bool passes(std::string_view text) {

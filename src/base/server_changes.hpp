@@ -1,5 +1,5 @@
-// Tells the Consul component whether gossip has news about Consul's servers, so that its threads
-// need not search the members again and again.
+// Tells the Consul component whether the members that are Consul servers have changed, so that its
+// threads need not search the member list again and again.
 //
 // Not a public interface. The function is exported only because Serf is a library of its own.
 #pragma once

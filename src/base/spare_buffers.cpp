@@ -48,7 +48,8 @@ Bytes SpareBuffers::take_large(std::size_t bytes) const {
     // Messages this large determine the node's peak memory use, so free the spare buffers first.
     while (bytes >= shelf_->bytes_max && !shelf_->spares.empty()) shelf_->remove(shelf_->spares.begin());
     lock.unlock();
-    // Rounded up, so that the buffer also fits the same payload with one more header.
+    // The capacity is rounded up, so that the buffer can later be reused for the same payload with
+    // one more header.
     const std::size_t step = shelf_->may_keep(bytes) ? std::bit_floor(bytes) / 16 : 1;
     Bytes fresh;
     fresh.reserve((bytes + step - 1) / step * step);

@@ -7,8 +7,9 @@
 
 namespace memberlist {
 
-// A code for NodePort::dropped(). The node logs the detail and shuts down: otherwise it would go on
-// reporting successes, even of a leave, although nobody hears it.
+// The error code that a transport passes to NodePort::dropped() when it can never work again. The
+// node then logs the Error's `detail` text and shuts down. Otherwise the node would go on reporting
+// successes, even of a leave, although no other member hears it.
 MEMBERLIST_API std::error_code transport_has_ended();
 
 }  // namespace memberlist

@@ -44,10 +44,11 @@ struct UpperLayer {
 // The rules of the core that a layer may change. The defaults are the rules of a node without a
 // layer.
 struct LayerPolicy {
-    /// User messages are also sent along the gossip ring, because nothing else would repair their
-    /// loss.
+    /// Gossip also sends each user message to our successor in a fixed ring of the members
+    /// (core/state/successor.hpp), because nothing else would repair the loss of such a message.
     bool user_messages_follow_ring = true;
-    /// A refutation shows that we may have missed messages, so a push/pull follows it.
+    /// After we have refuted a suspicion about us, start a push/pull: being suspected shows that we
+    /// may have missed messages.
     bool syncs_after_refutation = false;
     /// The pauses between dials grow with the time for which a member has been lost.
     bool reconnects_back_off = true;
@@ -98,8 +99,8 @@ struct LayerConfig {
 // Call it at most once. Does not block.
 MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
 
-// Special due times of a turn: "at once" and "never". They compare as the earliest and the latest
-// time, so that the next turn is simply the minimum of all deadlines.
+// Special times for a TurnTaker's next call: "at once" and "never". They compare as the earliest
+// and the latest time, so that the time of the next call is simply the minimum of all deadlines.
 inline constexpr TimePoint turn_at_once = TimePoint::min();
 inline constexpr TimePoint no_turn = TimePoint::max();
 
@@ -107,7 +108,8 @@ inline constexpr TimePoint no_turn = TimePoint::max();
 struct TurnTaker {
     /// Runs on the node's thread, and returns when the next turn is due.
     std::function<TimePoint()> take_turn;
-    /// The node has stopped while a turn was due or planned. May be called twice, on any thread.
+    /// Called if the node has stopped while a call of `take_turn` was due or planned. May be called
+    /// twice, on any thread.
     std::function<void()> on_stopped = [] {};
 };
 

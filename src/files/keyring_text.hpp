@@ -1,5 +1,6 @@
-// The text of Serf's keyring file: a JSON list of keys in base64, the primary one first
-// (Go: serf.go writeKeyringFile). It is inline for the same reason as json_text.hpp.
+// Parses and formats Serf's keyring file: a JSON list of keys in base64, the primary one first (Go:
+// serf.go writeKeyringFile). The functions are inline, so that the transports library, which
+// contains this module too, does not depend on the JSON library.
 #pragma once
 
 #include <string>

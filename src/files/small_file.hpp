@@ -11,7 +11,8 @@ namespace memberlist {
 
 inline constexpr std::size_t small_file_bytes_max = 1024 * 1024;
 
-// A pipe gives its content only once, so whoever reads a file again refuses pipes.
+// Whether read_file() accepts a pipe, such as a FIFO or <(command), in place of a regular file. A
+// pipe gives its content only once, so callers that read a file repeatedly refuse pipes.
 enum class Pipes { read, refuse };
 
 // Returns the bytes of the file, or an error if there are more than `limit`. Waits two seconds for

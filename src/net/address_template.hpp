@@ -1,5 +1,5 @@
-// The three templates of go-sockaddr that configurations of Consul usually have. They are
-// recognized as a whole, so this is no template engine.
+// Picks a host address from one of the three go-sockaddr templates that Consul configurations
+// usually contain. Each is recognized as a whole, so this is no template engine.
 #pragma once
 
 #include <iosfwd>

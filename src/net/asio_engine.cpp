@@ -48,7 +48,8 @@ private:
     bool is_current_thread() const;
 
     std::unique_ptr<Parts> parts_;
-    std::weak_ptr<void> owner_;  // set only on the application's executor
+    // The object that owns this engine. Set only if the engine runs on the application's executor.
+    std::weak_ptr<void> owner_;
     // Not our fork-aware Mutex: this lock is held while joining the thread, and a fork must not
     // wait for that.
     std::mutex thread_mutex_;
@@ -68,8 +69,9 @@ void warn_about_plaintext(const EngineConfig& config, const SocketAddress& adver
     }
 }
 
-// Members with the same allowed networks will refuse us. Config::validate() has already rejected
-// the cases that could be detected before binding.
+// Warns if our own address is outside the allowed networks, because members with the same list will
+// refuse us. Config::validate() has already rejected the cases that could be detected before
+// binding.
 void warn_about_refusal(const EngineConfig& config, const SocketAddress& advertised) {
     const auto& allowed = config.endpoint.swim.allowed_networks;
     if (allowed && !allowed->empty() && !any_contains(*allowed, advertised.ip)) {
@@ -272,7 +274,8 @@ void AsioEngine::post(Completion<> command) {
         const DeferredExceptions deferred(loop.given_executor());
         loop.refusals().refuse(std::move(posted));
     };
-    // On an executor, the task keeps the owner alive, and the loop with it.
+    // On the application's executor, the posted task keeps the engine's owner alive, and thereby
+    // the StepLoop.
     const std::shared_ptr<void> owner = owner_.lock();
     Task task{owner != nullptr ? std::shared_ptr<StepLoop>(owner, parts_->loop.get()) : parts_->loop, run,
               std::move(command)};

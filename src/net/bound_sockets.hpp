@@ -13,9 +13,9 @@ struct BoundSockets {
     SocketAddress address;  // with the actual port
 };
 
-// Port 0 picks a free port, with up to ten attempts (Go: memberlist.go newMemberlist). "::" also
-// accepts IPv4. The detail of `bind_failed` has the address and the system's reason; nothing is
-// left open then.
+// Binds both sockets. Port 0 picks a free port, with up to ten attempts (Go: memberlist.go
+// newMemberlist). "::" also accepts IPv4. Fails with `bind_failed`, whose text names the address
+// and the system's reason; nothing is left open then.
 Result<BoundSockets> bind_sockets(const Strand& strand, const SocketAddress& wanted);
 
 // daemon() returns in the child while the parent is still ending, and its node still has the port.

@@ -38,7 +38,8 @@ public:
         // The last report: dialing failed, the stream broke, or finish() is done (without an
         // error).
         virtual void on_closed(StreamId id, std::error_code error) = 0;
-        // See NodePort::dropped().
+        // The transport has dropped something that came from `peer` or was meant for it
+        // (NodePort::dropped()).
         virtual void on_dropped(const SocketAddress& peer, const Error& why) = 0;
 
         // These ask whether a new stream may be accepted, and whether a stream may be read; see

@@ -17,9 +17,9 @@ endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::si
 // below StreamLimits::usual_connections.
 std::size_t fit_connections(std::size_t wanted, std::size_t descriptors);
 
-// How many streams may wait unread for a slot. They share one half of `descriptors` with the
-// accepted streams, and their socket buffers together hold about StreamLimits::held_bytes_max at
-// most.
+// How many incoming streams may wait unread while the node is at its limit of streams. They share
+// one half of `descriptors` with the accepted streams, and their socket buffers together hold about
+// StreamLimits::held_bytes_max at most.
 std::size_t waiting_streams_max(const endpoint::StreamLimits& limits, std::size_t descriptors);
 
 // How many sockets may wait for their receiver to close. They count toward the half of

@@ -34,7 +34,8 @@ struct EngineConfig {
     std::shared_ptr<Transport> transport;  // null: sockets
     std::size_t transport_packet_bytes = 65'535;
     Logger log;
-    Metrics metrics;  // its sink must live until on_stopped()
+    // The MetricsSink behind `metrics` must live until EngineListener::on_stopped().
+    Metrics metrics;
 };
 
 // Called on the engine's thread, after the step that caused the report, in order. A slow listener
@@ -45,10 +46,12 @@ struct EngineListener {
     // during the call. `over_limit`: drops that `state` does not count, such as packets and streams
     // that a NodePort refused; the total since the start.
     virtual void on_step(const core::NodeContext& state, std::uint64_t over_limit) = 0;
-    // `members`: the node's table, which may be ahead of the event; valid only during the call.
+    // Reports an event. `members` is the node's member table, which may already contain later
+    // changes. It is valid only during the call.
     virtual void on_event(endpoint::Announce& announce, const core::MemberTable& members) = 0;
     virtual void on_finish(endpoint::Finish finish) = 0;
-    // Only with EndpointConfig::keeps_streams, or after Endpoint::dial_kept().
+    // Reports what happened on a stream that stays open for many messages (endpoint::KeptStream).
+    // Called only with EndpointConfig::keeps_streams, or after Endpoint::dial_kept().
     virtual void on_kept(endpoint::KeptReport& /*report*/) {}
     // The transport can never work again, so the node should shut down.
     virtual void on_transport_ended() {}

@@ -1,4 +1,4 @@
-// LingeringSockets: sockets whose message is written, and that wait for the receiver to close
+// LingeringSockets: keeps sockets open after their message is written, so that the receiver closes
 // first.
 //
 // The side that closes first keeps the connection in TIME_WAIT, for a minute on Linux. That costs a

@@ -20,10 +20,10 @@ struct AcceptedSocket {
     SocketAddress from;
 };
 
-// The connections that one turn accepts. A slow handler may run between two turns, so with only one
-// connection per turn, an overload would queue up in the system's backlog, where nothing is refused
-// and TCP pings wait, too. With many more than 8, one source would fill all its stream slots before
-// its first stream is read.
+// The connections that one call of accept_some() accepts. A slow handler may run between two calls,
+// so with only one connection per call, an overload would queue up in the system's backlog, where
+// nothing is refused and TCP pings wait, too. With many more than 8, one source would reach its
+// limit of streams before its first stream is read.
 using Newcomers = std::array<std::optional<AcceptedSocket>, 8>;
 
 // Accepts the waiting connections, as many as fit. Sets `error` if accepting failed for another
@@ -76,7 +76,7 @@ void Listener::on_ready(std::error_code error) {
     if (error) return on_error(error);
     Newcomers newcomers = accept_some(strand_, socket_, error);
     // If some connections were accepted before the error, report them, and leave the error to the
-    // next turn.
+    // next call of on_ready().
     if (error && !newcomers.front()) return on_error(error);
     backoff_ = {};
     // Wait again before reporting, because a std::bad_alloc may interrupt the loop below.

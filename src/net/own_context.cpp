@@ -35,7 +35,7 @@ struct OwnContext::Parts {
 OwnContext::OwnContext() : parts_(std::make_unique<Parts>()) {}
 OwnContext::~OwnContext() = default;
 
-// A context with one thread is a strand already.
+// No Asio strand is needed: only one thread runs this context, so its handlers never overlap.
 std::shared_ptr<detail::Reactor> OwnContext::make_reactor() const {
     using Reactor = detail::library_asio::AsioReactor<asio::io_context::executor_type>;
     return std::make_shared<Reactor>(parts_->context.get_executor());

@@ -1,4 +1,4 @@
-// SocketCarrier: packets over UDP, streams over TCP.
+// SocketCarrier: sends and receives a node's packets over UDP, and its streams over TCP.
 #pragma once
 
 #include <memory>
@@ -64,8 +64,8 @@ private:
     LingeringSockets lingering_;
     // Streams that may not be read at present. Some of them may have ended meanwhile.
     std::vector<StreamId> paused_;
-    // Set while adopt() runs. A stream that is aborted then is making room for the new one, and
-    // gets a reset.
+    // Set while adopt() hands a newly accepted stream to the node. A stream that is aborted
+    // meanwhile is making room for the new one, and is closed with a TCP reset.
     bool is_adopting_ = false;
 };
 

@@ -1,4 +1,4 @@
-// SRV records, which name the hosts and ports of a service.
+// Resolves a service name to hosts and ports through DNS SRV records.
 #pragma once
 
 #include <functional>
@@ -36,7 +36,7 @@ Hosts parse_hosts(std::istream& file);
 
 struct HostLookup {
     Hosts hosts;
-    // Like getaddrinfo().
+    // Resolves a host name to its addresses, as getaddrinfo() does.
     std::function<Result<std::vector<SocketAddress>>(const std::string& host, std::uint16_t port)> look_up;
     std::function<Duration()> elapsed;
 };

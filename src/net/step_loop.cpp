@@ -70,7 +70,8 @@ void StepLoop::stop() {
     const std::uint64_t failures = shortage_.count();
     run_step(end);
     if (shortage_.count() > failures) {
-        // Memory ran out during the shutdown, so repeat it for the operations that are left.
+        // Memory ran out during the shutdown, so shut down again to end the operations that are
+        // left.
         deliver();
         run_step(end);
     }
@@ -248,10 +249,10 @@ void StepLoop::arm_timer() {
     start_timer(to_steady(*due), *due);
 }
 
-// An alarm cannot be postponed or canceled. We request one only for a deadline earlier than all
-// pending alarms, so few are pending at any time; an alarm that rings requests the next. Deadlines
-// beyond NodeClock::end get none, because the clock stops there and would ring at once, again and
-// again.
+// Asks the application's Clock for an alarm at `due`. An alarm cannot be postponed or canceled. We
+// request one only for a deadline earlier than all pending alarms, so few are pending at any time;
+// an alarm that rings requests the next. Deadlines beyond NodeClock::end get none, because the
+// clock stops there and would ring at once, again and again.
 void StepLoop::arm_with(Clock& clock, TimePoint due) {
     if (due > NodeClock::end || (!alarms_.empty() && *alarms_.begin() <= due)) return;
     // The clock may call this on any thread, inside ring_at(), or after we are gone.

@@ -37,7 +37,7 @@ public:
     // Later times are reported as `end`.
     static constexpr TimePoint end{Duration(Duration::rep{1} << 62)};
 
-    // `given` may be null: the system's steady clock.
+    // `given` is the application's clock. If it is null, the system's steady clock is used.
     explicit NodeClock(std::shared_ptr<Clock> given) : given_(std::move(given)) {}
 
     TimePoint now() const {
@@ -74,7 +74,7 @@ public:
     // Performs the first step. May be called on any thread, because nothing runs on the strand yet.
     // The caller then calls open() on the strand, and deliver() to report this step.
     void start();
-    // Starts the carrier's reports and the timer.
+    // Lets the carrier begin to report packets and streams, and starts the timer.
     void open();
     void deliver();
 
@@ -88,9 +88,11 @@ public:
     // Stops, in this order: accepting streams, all operations, the timer, the carrier; then
     // delivers the last reports. Idempotent.
     void stop();
-    // Stops without a step or a report; see EngineListener::on_abandoned().
+    // Stops without calling the endpoint or the listener, because the application's context is
+    // being destroyed (see EngineListener::on_abandoned()).
     void abandon();
-    // Destroys the carrier and the timers of a loop that has stopped. Not from inside a report.
+    // Destroys the carrier and the timers of a loop that has stopped. Must not be called from
+    // inside a call that this loop makes to its listener.
     void release_machine();
     const Executor* given_executor() const override { return executor_ ? &*executor_ : nullptr; }
     bool is_stopped() const { return is_stopped_; }
@@ -144,9 +146,11 @@ private:
     std::shared_ptr<const NodeClock> clock_;
     std::unique_ptr<Carrier> carrier_;
     std::unique_ptr<Timer> timer_;
-    std::optional<TimePoint> timer_due_;   // deadline the timer is armed for
-    std::set<TimePoint> alarms_;           // pending alarms of the application's clock
-    std::unique_ptr<Timer> resume_timer_;  // runs only while streams wait unread
+    std::optional<TimePoint> timer_due_;  // deadline the timer is armed for
+    std::set<TimePoint> alarms_;          // pending alarms of the application's clock
+    // Polls whether streams that had to wait unread can go on. Runs only while there are such
+    // streams.
+    std::unique_ptr<Timer> resume_timer_;
     Resolver resolver_;
 
     std::vector<OutboundDatagram> outbound_;  // the current step's datagrams; reused

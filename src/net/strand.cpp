@@ -46,7 +46,7 @@ Socket Strand::accept(const Socket& listening, SocketAddress& from, std::error_c
     return adopt(handle, peer.ss_family, Socket::Kind::stream, error);
 }
 
-// Closes `handle` if it fails.
+// Wraps a system socket in a Socket. Closes `handle` after a failure.
 Socket Strand::adopt(os::Socket handle, int family, Socket::Kind kind, std::error_code& error) const {
     os::OwnedSocket owned(handle);
     Socket adopted;
@@ -58,7 +58,8 @@ Socket Strand::adopt(os::Socket handle, int family, Socket::Kind kind, std::erro
         return {};
     }
     parts.handle = owned.release();
-    // A node on the application's executor may go on in the child, as after daemon().
+    // Only the sockets of our own thread are closed in the child of a fork. A node on the
+    // application's executor may go on in the child, as after daemon().
     if (thread_ == Thread::ours) parts.closed_in_children.set(handle);
     return adopted;
 }

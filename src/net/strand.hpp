@@ -40,7 +40,7 @@ public:
     os::Socket handle() const { return parts_ != nullptr ? parts_->handle : os::no_socket; }
     SocketAddress local_address() const;
 
-    // These need an open socket. See ReactorSocket.
+    // These functions need an open socket. They forward to detail::ReactorSocket.
     void wait_until_readable(WaitHandler handler, StandingOperation* memory = nullptr) {
         parts_->socket->wait_until_readable(std::move(handler), memory);
     }

@@ -126,7 +126,7 @@ bool TransportCarrier::note_dropped() {
 // Consecutive packets are handled in one step, like a batch from a socket.
 void TransportCarrier::on_items(std::deque<TransportInbox::Item> items) {
     const DeferredExceptions deferred(observer().given_executor());
-    // An empty step, to publish the counters.
+    // Give the node an empty batch of datagrams, so that it publishes its new drop counts.
     if (note_dropped() && items.empty()) observer().on_datagrams({});
     std::vector<TransportInbox::Packet> packets;
     for (TransportInbox::Item& item : items) {
@@ -220,7 +220,7 @@ bool TransportCarrier::resume() {
         with_stream(id, [](TransportStream& stream) { set_paused(&stream, false); });
         return true;
     });
-    // Limits how long backlogs can occupy the strand.
+    // Limits how long delivering the buffered data of waiting streams can occupy the strand.
     constexpr std::size_t bytes_per_turn = 1024 * 1024;
     const std::size_t enough = backlog_room_ + bytes_per_turn;
     waiting_.admit([&](const IpAddress& from) { return backlog_room_ < enough && has_place(from); },

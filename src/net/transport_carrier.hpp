@@ -1,7 +1,8 @@
-// TransportCarrier: packets and streams over the application's Transport.
+// TransportCarrier: sends and receives a node's packets and streams over the application's
+// Transport.
 //
-// Only our own transports can leave a stream unread. What is reported about streams that wait for a
-// slot is kept here, up to half of StreamLimits::held_bytes_max.
+// Only our own transports can leave a stream unread. So what arrives on a stream that waits until
+// the node may accept another is buffered here, up to half of StreamLimits::held_bytes_max.
 #pragma once
 
 #include <memory>
@@ -40,7 +41,8 @@ public:
     std::uint64_t over_limit() const override { return over_limit_; }
 
 private:
-    // What has been reported about a stream that waits for a slot.
+    // What the transport has reported about an incoming stream that waits because the node is at
+    // its limit of accepted streams.
     struct Backlog {
         TransportInbox::Accepted accepted;
         std::vector<TransportInbox::Item> items = {};
@@ -65,7 +67,7 @@ private:
     Logger log_;
     Metrics metrics_;
     bool is_started_ = false;  // the transport is started and not stopped
-    // Null if the transport could not open the stream.
+    // The open streams. An entry is null if the transport could not open the stream.
     std::unordered_map<StreamId, std::unique_ptr<TransportStream>> streams_;
     WaitingStreams<TransportInbox::Stream> waiting_;
     std::unordered_map<TransportInbox::Stream, Backlog> backlogs_;

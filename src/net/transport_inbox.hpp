@@ -19,8 +19,9 @@ namespace memberlist::net {
 
 // The state of a stream that its StreamPort refers to.
 struct InboundStream {
-    std::optional<StreamId> id;  // used by the strand; absent until adopted
-    // What has been reported; guarded by the inbox's lock.
+    // Absent until the node has taken over the stream. Used only on the node's strand.
+    std::optional<StreamId> id;
+    // What the transport has reported about this stream. Guarded by TransportInbox's lock.
     bool is_connected = false;
     bool has_ended = false;
     bool is_closed = false;
@@ -61,7 +62,8 @@ public:
 
     struct Reader {
         virtual ~Reader() = default;
-        // The next items, in order. Empty if the only news is that something was dropped.
+        // Receives the next queued items, in order. `items` is empty if the call is made only
+        // because the inbox has dropped something.
         virtual void on_items(std::deque<Item> items) = 0;
     };
 
@@ -76,7 +78,8 @@ public:
         // The most bytes of packets that may wait (Go: net_transport.go udpRecvBufSize).
         std::size_t packet_bytes = 2 * 1024 * 1024;
         std::size_t stream_bytes = 0;  // the most stream bytes that may wait
-        std::size_t accepted = 0;      // the most streams that may wait to be adopted
+        // The most accepted streams that may wait for the node to take them over.
+        std::size_t accepted = 0;
         std::size_t items_per_turn = 64;
         std::size_t largest_packet = 65'535;
     };

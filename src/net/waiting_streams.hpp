@@ -1,4 +1,5 @@
-// WaitingStreams: accepted streams for which the endpoint has no slot yet.
+// WaitingStreams: queues accepted streams while the endpoint is at its limit of open streams, that
+// is, has no free slot.
 //
 // The streams of one address keep their order, and the addresses take turns. Not thread-safe.
 #pragma once

@@ -1,4 +1,4 @@
-// What differs between compilers.
+// Macros that hide the differences between compilers.
 #pragma once
 
 // Forces a lambda to be inlined. Write it after the lambda's parameters, where C++20 does not allow

@@ -1,4 +1,5 @@
-// The system's part of write_back(), whose header has the contract.
+// Replaces the content of a file. This is the system-specific part of write_back(); the guarantees
+// are listed in files/write_back.hpp.
 #pragma once
 
 #include <string>

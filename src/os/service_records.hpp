@@ -1,4 +1,4 @@
-// SRV records, for which getaddrinfo() has no way to ask. Thread-safe.
+// Looks up and parses DNS SRV records, for which getaddrinfo() has no way to ask. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ struct ServiceRecord {
     std::uint16_t port = 0;
 };
 
-// The reasons of `resolve_failed`.
+// The texts that explain a `resolve_failed` error.
 inline constexpr const char* no_such_name = "the name does not exist";
 inline constexpr const char* no_service_records = "the name has no SRV records";
 inline constexpr const char* no_name_server = "no name server answered";

@@ -1,4 +1,4 @@
-// What an exit handler must know if our code is in a library that the program can unload.
+// Registers exit handlers safely even if our code is in a library that the program can unload.
 #pragma once
 
 namespace memberlist::os {

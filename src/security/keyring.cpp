@@ -76,7 +76,7 @@ Keyring::~Keyring() {
 
 // Go: keyring.go NewKeyring. Difference: an absent primary key is refused, because a secret lost in
 // configuration would otherwise silently switch encryption off. The default constructor creates an
-// empty ring on purpose.
+// empty keyring on purpose.
 Result<std::shared_ptr<Keyring>> Keyring::create(BytesView primary, std::span<const Bytes> others) {
     if (primary.empty()) return Error(Errc::invalid_key, "empty primary key not allowed");
     auto ring = std::make_shared<Keyring>();
@@ -108,7 +108,7 @@ Result<void> Keyring::use(BytesView key) {
     return {};
 }
 
-// Go: keyring.go RemoveKey. Difference: removing from an empty ring succeeds; Go indexes into it
+// Go: keyring.go RemoveKey. Difference: removing from an empty keyring succeeds; Go indexes into it
 // and panics.
 Result<void> Keyring::remove(BytesView key) {
     const NoForks no_forks;

@@ -70,8 +70,8 @@ private:
     Keys keys_;
 };
 
-// Seals one large message in slices, with the key that is the primary one when the job is created.
-// Has a cipher context of its own, so `cipher` can handle other messages in between.
+// Encrypts one large message piece by piece, with the key that is the primary one when the job is
+// created. Has a cipher context of its own, so `cipher` can handle other messages in between.
 class SealJob {
 public:
     // The entropy of `cipher`, and `plaintext`, must outlive the job.
@@ -89,8 +89,8 @@ private:
     Sealing sealing_;
 };
 
-// Opens one large message in slices, with the keys that are installed when the job is created. Has
-// cipher contexts of its own.
+// Decrypts one large message piece by piece, with the keys that are installed when the job is
+// created. Has cipher contexts of its own.
 class OpenJob {
 public:
     // `sealed` must outlive the job.

@@ -16,7 +16,7 @@ constexpr std::size_t message_bytes_max = std::numeric_limits<int>::max() - 64;
 constexpr auto no_key_fits = "no installed keys could decrypt the message";
 
 // Lets `out` grow to `size` bytes of an expected `total`. A large message gets its memory at once,
-// but each slice fills only its own part.
+// but each call of advance() fills only its own part.
 void grow(Bytes& out, std::size_t size, std::size_t total) {
     if (size < total) out.reserve(total);
     if (out.size() < size) out.resize(size);

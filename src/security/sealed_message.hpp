@@ -1,4 +1,4 @@
-// Sealing and opening of one message, in slices or all at once.
+// Sealing encrypts and Opening decrypts one message, piece by piece or all at once. The format is:
 //
 //   version:u8 | nonce[12] | ciphertext | tag[16]
 //
@@ -27,7 +27,7 @@ std::size_t seal_overhead(EncryptionVersion version);
 // The exact sealed size of `plaintext_bytes`.
 std::size_t sealed_size(EncryptionVersion version, std::size_t plaintext_bytes);
 
-// Pass this as the slice size `bytes` to process the whole message in one call.
+// Pass this as the `bytes` argument of advance() to process the whole message in one call.
 inline constexpr std::size_t all_bytes = std::numeric_limits<std::size_t>::max();
 
 class Sealing {

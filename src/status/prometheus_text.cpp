@@ -114,7 +114,8 @@ void add_value(MetricFamily& family, std::uint64_t value,
         static_cast<double>(value);
 }
 
-// Prometheus's linter refuses abbreviated units in names. The help has the unit.
+// Removes the suffix "_ms", because Prometheus's linter refuses abbreviated units in names. The
+// metric's help text states the unit.
 std::string_view without_unit(std::string_view name) {
     return name.ends_with("_ms") ? name.substr(0, name.size() - 3) : name;
 }
@@ -200,7 +201,8 @@ public:
 
 private:
     using AnyMetric = std::variant<std::monostate, Counter*, Gauge*, Summary*>;
-    // A name with colons is exported twice: with underscores, and as in Go.
+    // A name with colons is exported twice: once with underscores in their place, and once with the
+    // colons, as Go exports it.
     using Spellings = std::array<AnyMetric, 2>;
 
     template <class Metric>

@@ -38,7 +38,8 @@ std::size_t MemberTree::chunk_of(std::string_view name) const {
 std::vector<MemberTree::Entry>& MemberTree::own_entries(std::size_t chunk, std::uint64_t edition) {
     auto& held = chunks_[chunk];
     if (held->edition != edition) held = std::make_shared<Chunk>(edition, held->entries);
-    // Only readers create Nodes, and no reader has seen a chunk of the current edition.
+    // Only readers create a chunk's Nodes, and this chunk was created after the tree was last
+    // shared with a reader.
     MEMBERLIST_ASSERT(held->nodes.load() == nullptr);
     return held->entries;
 }

@@ -87,7 +87,7 @@ void MemberView::publish(const core::NodeContext& state, std::uint64_t over_limi
 }
 
 // The core remembers only the last few members whose incarnations have risen. If more have risen,
-// the whole table is compared, a slice at a time.
+// we check the whole member table, `slots_per_step` entries in each call.
 void MemberView::follow_incarnations(const core::NodeContext& state,
                                      FunctionRef<void(std::string_view)> on_risen) {
     const core::MemberTable& members = state.members;
@@ -131,8 +131,9 @@ void MemberView::copy_counters(const core::NodeContext& state, std::uint64_t ove
     }
 }
 
-// Does one slice of rebuilding the list from the node's own table. Events that are still to be
-// reported do no harm: what they say is in that table already, or is overtaken by a later event.
+// Rebuilds a small part of the member list from the node's own table, after a change was lost for
+// lack of memory. Events that are still to be reported do no harm: what they say is in that table
+// already, or is overtaken by a later event.
 void MemberView::repair(const core::MemberTable& members) {
     constexpr std::size_t chunks_per_step = 4;
     constexpr std::size_t slots_per_step = 1'024;

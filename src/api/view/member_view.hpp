@@ -6,7 +6,7 @@
 // copy a pointer, apply one change or copy the counters, so its duration does not depend on the
 // number of members. The descriptions of members are shared with the node's own table.
 //
-// If there is no memory for a change, the list is repaired from the node's own table, one slice
+// If there is no memory for a change, the list is repaired from the node's own table, a small part
 // after each of the next steps.
 //
 // apply() and publish() run on the engine's thread; all other functions may be called from any
@@ -35,8 +35,8 @@ public:
     void apply(const EventRecord& record, const core::MemberTable& members);
     // Records the number of an event that changes no member.
     void count(std::uint64_t sequence);
-    // Called after each step. Publishes our own record and the counters. `over_limit`: see
-    // net::EngineListener.
+    // Called after each step of the node. Publishes our own member record and the counters.
+    // `over_limit` is the total of the drops that `state` does not count (see net::EngineListener).
     void publish(const core::NodeContext& state, std::uint64_t over_limit);
     // Called after each step. Copies the incarnations that have risen into the list, and calls
     // `on_risen` with the name of each such member.
@@ -63,7 +63,9 @@ private:
 
     mutable Mutex mutex_;  // guards the members below, which only the engine's thread changes
     std::shared_ptr<MemberTree> tree_ = std::make_shared<MemberTree>();
-    std::uint64_t edition_ = 1;       // the MemberTree edition that no reader holds
+    // The copy-on-write version of `tree_` that no reader holds, and that may thus be changed in
+    // place.
+    std::uint64_t edition_ = 1;
     mutable bool is_shared_ = false;  // a reader may hold `tree_`
     std::uint64_t sequence_ = 0;      // number of the last event
     std::optional<core::CompactNode> local_;

@@ -82,8 +82,8 @@ bool LogFile::truncate(std::size_t bytes) {
 
 bool LogFile::sync() const { return ::_commit(descriptor()) == 0; }
 
-// Windows renames no file that is open, and a file that we close may not open again. So the caller
-// overwrites it in place.
+// Always fails: Windows renames no file that is open, and a file that we close may not open again.
+// So the caller overwrites the file in place.
 bool LogFile::replace(std::string_view, const char*) { return false; }
 
 }  // namespace memberlist::os
