@@ -1,4 +1,4 @@
-// ApiClient: blocking requests to Consul's HTTP API, at whichever server answers.
+// ApiClient: sends blocking requests to Consul's HTTP API, at whichever server answers.
 //
 // It stays with a server for as long as that works. It follows no redirect and uses no proxy, so
 // the token goes only where plan_failover() allows. Only wake() is thread-safe.

@@ -54,7 +54,7 @@ Result<void> ApiSettings::read_address() {
     return {};
 }
 
-// As in Consul, an empty file leaves the token as it is (api/api.go NewClient).
+// As in Consul, an empty token file leaves the token as it is (api/api.go NewClient).
 Result<void> ApiSettings::read_token(bool is_first) {
     if (is_first) token_ = api_.token;
     if (!api_.token_file.empty()) {

@@ -25,11 +25,12 @@ public:
 
     explicit Catalog(Foreign foreign = Foreign::keep) : foreign_(foreign) {}
 
-    // A pass that compares everything. If nothing has to change, it takes one call, or two if there
-    // are checks. After an error with one service, the others are still tried.
+    // Begins a series of calls that compares all of `services` with the catalog, and corrects it.
+    // If nothing has to change, it takes one call, or two if there are checks. After an error with
+    // one service, the others are still tried.
     void begin_sync(const serf::Member& self, std::vector<WantedService> services);
-    // After a successful sync: a pass that writes each changed check with a single call. If it
-    // fails, a sync must follow.
+    // Begins a series of calls that only writes each changed check, with one call each. Allowed
+    // only after a successful begin_sync(). If it fails, begin_sync() must follow.
     void begin_health_writes(const serf::Member& self, std::vector<WantedService> services);
 
     // The call to make next, or null once the pass is over.
@@ -38,7 +39,8 @@ public:
     // The first error of the pass. `unknown_node`: the node is not listed yet.
     Result<void> result() const { return result_ ? address_status_ : result_; }
 
-    // The ids of the foreign entries that the last sync has kept.
+    // The ids of the services and checks that others have registered for our node, and that the
+    // last sync has left in place.
     const std::vector<std::string>& kept_foreign() const { return kept_foreign_; }
 
 private:

@@ -70,7 +70,8 @@ FailoverPlan plan_failover(const FailoverRules& rules, std::span<const IpAddress
             plan.destinations.push_back({address, names, needs_proof(rules)});
         }
     }
-    // An address whose server is gone would probably cost a timeout, so it comes last.
+    // An address at which gossip shows a server as gone would probably cost a timeout, so it is
+    // tried last.
     std::stable_partition(plan.destinations.begin(), plan.destinations.end(),
                           [&](const Destination& destination) {
                               return std::ranges::none_of(servers, [&](const serf::Member& server) {

@@ -23,7 +23,7 @@ std::uint32_t little_endian(std::string_view bytes) {
     return number;
 }
 
-// Returns the compressed blocks and the trailer.
+// Strips the gzip header, and returns what follows: the compressed blocks and the trailer.
 std::optional<std::string_view> without_header(std::string_view member) {
     constexpr std::size_t fixed_bytes = 10;
     constexpr unsigned has_header_checksum = 2;

@@ -1,4 +1,4 @@
-// HttpConnection: blocking HTTP requests on a connection that is kept between them.
+// HttpConnection: sends blocking HTTP requests, and keeps the connection open between them.
 //
 // A call that waits asks `why_give_up` once a second and after wake(), and ends with the error that
 // this returns. Only wake() is thread-safe.

@@ -1,4 +1,4 @@
-// Requests and answers of HTTP/1.1 as bytes.
+// Encodes HTTP/1.1 requests into bytes, and parses the bytes of the answers.
 #pragma once
 
 #include <map>

@@ -57,7 +57,8 @@ void Lookup::assert_invariants() const {
 
 HttpRequest Lookup::request() const {
     // Without a leader, asking all servers can take a minute. A program that starts needs a list
-    // sooner, so it first tries for a copy.
+    // sooner, so its first query does not search for a leader, and can fall back to one server's
+    // own, possibly stale copy of the catalog.
     const bool seeks_leader = knowledge_ != Knowledge::none || query_.has_missed_leader;
     switch (query_.kind) {
         case Query::Kind::plain: return {.target = target_, .seeks_leader = seeks_leader};
@@ -123,8 +124,8 @@ void Lookup::publish(InstanceList list, std::uint64_t index, Knowledge knowledge
     std::ranges::set_difference(list.skipped, skipped_, std::back_inserter(outcome.newly_skipped));
     skipped_ = std::move(list.skipped);
     has_seen_instance_ = has_seen_instance_ || !list.offered.empty();
-    // The first confirmed list is news even if it is empty. A first unconfirmed list needs no such
-    // rule: it is never empty, so it differs from the initial one.
+    // The first list that a leader confirms is reported as a change even if it is empty. A first
+    // unconfirmed list needs no such rule: it is never empty, so it differs from the initial list.
     const bool is_first_confirmed = knowledge == Knowledge::confirmed && knowledge_ != Knowledge::confirmed;
     outcome.is_news = is_first_confirmed || list.offered != *published_.list;
     knowledge_ = knowledge;
@@ -150,8 +151,8 @@ void Lookup::on_failure(TimePoint now, const Error& error) {
 }
 
 // Schedules a retry after a pause. The retry is no blocking query, so we learn at once when the
-// outage is over. A plain query may be answered with a copy, which is of use only to a program that
-// still waits for its list.
+// outage is over. A plain query may be answered from a server's possibly stale copy of the catalog,
+// which is of use only to a program that still waits for its first list.
 void Lookup::retry_leader(TimePoint now) {
     query_.kind = is_known() ? Query::Kind::to_leader : Query::Kind::plain;
     due_ = now + query_retries.after(++failures_);

@@ -50,9 +50,10 @@ private:
     // What the published list is worth, from least to most.
     enum class Knowledge : std::uint8_t {
         none,
-        unconfirmed,  // a server's copy that we have asked for
-        allowed,      // a server's copy within the operator's `discovery_max_stale`
-        confirmed,    // a list that a leader has vouched for
+        // From a server's own copy of the catalog, which we asked for with a stale query.
+        unconfirmed,
+        allowed,    // a server's copy within the operator's `discovery_max_stale`
+        confirmed,  // a list that a leader has vouched for
     };
 
     void assert_invariants() const;

@@ -1,4 +1,5 @@
-// What a watch does with one answer. No I/O and no state.
+// judge() decides what a watch of a Consul service does with one answer: publish its list of
+// instances, ask again more strictly, or change the server. No I/O and no state.
 #pragma once
 
 #include <cstdint>
@@ -51,8 +52,9 @@ enum class Judgment : std::uint8_t {
 constexpr Judgment judge(const Query& query, const std::optional<Listing>& listing) {
     using enum Judgment;
     if (!listing) return fail_over;
-    // A server that is loading its catalog says "none", or has an older index than we do. After a
-    // restore, a stream can even repeat an old "none" with a higher index.
+    // A server that is loading its catalog returns an empty list, or has an older index than we do.
+    // After a restore from a snapshot, a blocking query can even repeat an old empty list with a
+    // higher index.
     const bool may_show_past = listing->is_empty || listing->index < query.index;
     switch (query.kind) {
         case Query::Kind::plain: {

@@ -14,7 +14,7 @@ constexpr std::chrono::seconds node_look_interval{1};
 // Consul shows a restarted service with its old health until we write.
 constexpr std::chrono::milliseconds join_look_interval{20};
 constexpr std::chrono::seconds join_time{10};
-// How long a pass that has added a service may go on after stop().
+// How long a series of calls to Consul that has added a service may go on after stop().
 constexpr std::chrono::seconds last_pass_time{6};
 // This many syncs may find our node unlisted without a warning: Consul needs a moment to list it.
 constexpr std::size_t quiet_failures = 3;
@@ -58,9 +58,9 @@ void Registrar::hurry_notes(TimePoint now) {
 
 void Registrar::stop(TimePoint now) { stopped_at_ = now; }
 
-// A service that reaches Consul after our node has left would stay in DNS without a check. So a
-// pass that has added a service gets time to notice that the node is gone, and to remove the
-// service again.
+// A service that reaches Consul after our node has left would stay in DNS without a check. So after
+// stop(), a series of calls that has added a service gets time to notice that the node is gone, and
+// to remove the service again.
 bool Registrar::gives_up(TimePoint now) const {
     if (!stopped_at_) return false;
     return !pass_ || !pass_->has_added || now >= *stopped_at_ + last_pass_time;

@@ -1,5 +1,6 @@
-// Registrar: all decisions of a registration, without I/O or a clock. It keeps the services that
-// the application wants, and says which call to make next, or until when to wait. Not thread-safe.
+// Registrar: makes all decisions about registering our services in Consul, without I/O or a clock.
+// It keeps the services that the application wants, and says which call to make next, or until when
+// to wait. Not thread-safe.
 //
 // A pass is one series of calls that brings Consul's catalog in line with those services. The
 // registrar alternates between waiting and making a pass. It is finished after stop(), or once it
@@ -66,7 +67,7 @@ public:
     // What to do next. A CatalogCall must be followed by on_answer() or on_lack_of_resources().
     Step next(TimePoint now, const NodeFacts& node);
     void on_answer(const Result<Json>& answer);
-    // Drops the pass, and tries again later.
+    // Abandons the current series of calls to Consul, and schedules another attempt.
     void on_lack_of_resources(TimePoint now) noexcept;
     // Whether the registrar has been stopped, and the call under way should be abandoned.
     bool gives_up(TimePoint now) const;
@@ -75,8 +76,8 @@ public:
     const std::vector<WantedService>& services() const { return wanted_; }
     const Result<void>& status() const { return status_; }
     bool has_registered() const { return has_registered_; }
-    // Grows with each change of the wanted services or their health. A note that is held back
-    // counts only once it is released.
+    // A counter that grows with each change of the wanted services or their health. A check's
+    // output whose write is deferred counts only once it is due.
     std::uint64_t version() const { return version_; }
     bool has_synced(std::uint64_t version) const { return status_ && synced_version_ >= version; }
 

@@ -1,4 +1,4 @@
-// The thread behind register_services().
+// Implements register_services(): a thread that keeps our services registered in Consul's catalog.
 
 #include "base/fork.hpp"
 #include "base/local_services.hpp"
@@ -119,8 +119,8 @@ private:
         changed_.notify_all();
         lock.unlock();
 
-        // The metric is also set without a sync, so that its alert fires for a node that never
-        // joins.
+        // Set the gauge `serf.consul.registered` to 0 even if we have not contacted Consul yet, so
+        // that an alert on that gauge also fires for a node that never joins.
         if (!is_registered) measure(false, 0);
         for (const Registrar::Report& report : reports)
             std::visit([this](const auto& any) { on(any); }, report);

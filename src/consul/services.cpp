@@ -49,8 +49,9 @@ std::optional<TimePoint> expiry_of(TimePoint now, const ConsulService& service) 
     return now + std::min<Duration>(*service.health_ttl, std::chrono::years(10));
 }
 
-// Returns whether there is a change to write. The service's clients act on its health, so only a
-// change of the note alone may be deferred.
+// Sets the service's health and note (the output of its check). Returns whether there is a change
+// to write to Consul. The service's clients act on its health, so only a change of the note alone
+// may be deferred.
 bool report_health(TimePoint now, WantedService& wanted, serf::ConsulHealth health, const std::string& note) {
     wanted.next_note.drop();
     if (wanted.service.health != health) {
@@ -168,8 +169,8 @@ bool expire(TimePoint now, WantedService& wanted) {
     wanted.note = "the program has not reported its health for " + std::to_string(ttl_ms) + " ms";
     wanted.service.health = serf::ConsulHealth::critical;
     wanted.expires.reset();
-    // The schedule is reset, so that no held note replaces the one about the expiry, and the note
-    // of the next report is written at once.
+    // Reset the schedule of deferred notes (outputs of the check), so that no older note replaces
+    // the one about the expiry, and the note of the next health report is written at once.
     wanted.next_note = {};
     return true;
 }

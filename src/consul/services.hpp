@@ -17,26 +17,30 @@ struct WantedService {
     std::string note = {};  ///< The output of the service's check.
     /// When the service turns critical, unless its health is set again before.
     std::optional<TimePoint> expires = {};
-    NoteSchedule next_note = {};  ///< Holds a later note, which no pass writes yet.
+    /// Holds a newer output of the check, whose write to Consul is deferred.
+    NoteSchedule next_note = {};
 };
 
 WantedService wanted_from(TimePoint now, serf::ConsulService service);
 
 std::string id_of(const serf::ConsulService& service);
 
-// Error: `invalid_argument`, with the service and what is allowed.
+// Checks that Consul would accept the services. Fails with `invalid_argument`, whose text names the
+// faulty service and says what is allowed.
 Result<void> check_services(std::span<const serf::ConsulService> services);
 
 // Whether a text can be an IP address or a host name at all.
 bool may_be_host(const std::string& text);
 
-// See ConsulRegistration::set_health() and update(). Both return whether there is news to write.
+// These two functions apply ConsulRegistration::set_health() and update() to the services in `all`.
+// Each returns whether it has made a change that must be written to Consul.
 Result<bool> set_health(TimePoint now, std::span<WantedService> all, std::string_view name,
                         serf::ConsulHealth health, std::string_view note);
 Result<bool> update_service(std::span<WantedService> all, const serf::ConsulService& service);
-// Gives the service its held note if that is due. Returns whether it was.
+// Moves the deferred output of the service's check from `next_note` to `note` if it is due to be
+// written. Returns whether it was due.
 bool release_note(TimePoint now, WantedService& wanted);
-// Makes the service critical if its health has expired. Returns whether it has.
+// Makes the service critical if its health was not renewed in time. Returns whether it did so.
 bool expire(TimePoint now, WantedService& wanted);
 
 }  // namespace memberlist::consul

@@ -12,9 +12,9 @@ namespace {
 constexpr std::chrono::seconds urgent_pause{5};
 constexpr std::chrono::milliseconds pause_at_rate_limit{20};
 
-// An outdated health or tag misleads a service's clients, so unwritten changes skip the long
-// backoff. A change that has not been tried waits least: perhaps Consul refuses only another
-// service.
+// The pause after a failed sync with Consul while changes are unwritten. An outdated health or tag
+// misleads a service's clients, so such changes skip the long backoff. A change that has not been
+// tried waits least: perhaps Consul refuses only another service.
 Duration pause_after_failure(Owed owed) {
     return owed == Owed::retry ? urgent_pause : std::chrono::seconds(1);
 }

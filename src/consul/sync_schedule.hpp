@@ -1,4 +1,5 @@
-// SyncSchedule: when to talk to Consul's catalog, and about what. No I/O and no clock.
+// SyncSchedule: decides when to sync, that is, to compare our services with Consul's catalog and
+// correct it, and when to write only a changed health. No I/O and no clock.
 //
 // After a successful sync, changes are written as fast as a rate limit allows. After a failed one,
 // only full syncs follow, with pauses, because the content of the catalog is then unknown.
@@ -59,10 +60,10 @@ class NoteSchedule {
 public:
     static constexpr Duration pause = std::chrono::seconds(15);
 
-    // Replaces the note that is held.
+    // Stores a note (the output of a check) to be written later, and replaces any note that waits.
     void hold(std::string note) { held_ = std::move(note); }
     void drop() { held_.reset(); }
-    // Makes the held note due, because somebody waits for it.
+    // Makes the waiting note due at once, because a caller waits for it to reach Consul.
     void hurry();
     // Returns the held note if it is due. The first note is due at once, and each later one `pause`
     // after the last was taken.

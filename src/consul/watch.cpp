@@ -1,4 +1,4 @@
-// The thread behind watch_service().
+// Implements watch_service(): a thread that queries Consul for the healthy instances of a service.
 
 #include "base/fork.hpp"
 #include "base/logger.hpp"

@@ -48,8 +48,8 @@ void AnswerMemory::forget_oldest() {
     forgotten_until_ = std::max(forgotten_until_, oldest.mapped().time);
 }
 
-// Forgets the entries of the earlier period. However long the process was paused, only one period
-// ends, because copies of recent requests may still wait in its socket.
+// Forgets the requests of the earlier of the two periods that we remember. However long the process
+// was paused, only one period ends, because copies of recent requests may still wait in its socket.
 void AnswerMemory::on_deadline(TimePoint now, FunctionRef<bool(MessageId)> is_any_queued_up_to) {
     MEMBERLIST_ASSERT(entries_.size() <= order_.size() && of_earlier_period_ <= order_.size());
     MEMBERLIST_ASSERT(bytes_ <= bytes_max_ && entries_.empty() == (bytes_ == 0));

@@ -25,8 +25,8 @@ void Broadcasts::admit() {
         ++owed.messages;
         owed.bytes += ours.bytes;
     }
-    // Our owed broadcasts take about a quarter of the gossip queue at most, so that even a small
-    // queue has room for those of others.
+    // Our broadcasts that still lack their first transmits take about a quarter of the gossip queue
+    // at most, so that even a small queue has room for the broadcasts of other members.
     while (!backlog_.empty() && owed.bytes < owed_bytes_max_ &&
            owed.messages <= context_.limits.broadcasts / 4) {
         if (!under_way_.empty() && numbers_.last() - under_way_.begin()->first >= numbers_under_way) return;

@@ -39,7 +39,7 @@ public:
     // counting anywhere.
     void forget(const std::string& member);
 
-    // See TopicBroadcasts::take().
+    // Appends the broadcasts for one gossip packet to `out`, like Delegate::broadcasts().
     void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
     bool needs_gossip_rounds() const { return gossip_.size() + backlog_.size() > 0 && !numbers_.is_muted(); }
     // Logs a warning, at most once a minute, if broadcasts are late or dropped. Call it after each

@@ -1,4 +1,4 @@
-// Calls: our requests that wait for their replies.
+// Calls: tracks our requests to other members until each gets its reply or fails.
 //
 // A request that went out in a packet and is not answered soon is repeated on the connection. Once
 // the member has confirmed a request, we only keep checking that it has not restarted. Each call

@@ -13,8 +13,9 @@ void Deliveries::Pace::on_handler(TimePoint now) {
     began_ = now;
 }
 
-// A packet takes its sender's second lane while messages from a connection wait in the first. A
-// batch of those may hold seconds of work, and no order is promised between batches and packets.
+// Chooses the lane (a queue of one sender) for a delivery. A packet takes its sender's second lane
+// while messages from a connection wait in the first. A batch of those may hold seconds of work,
+// and no order is promised between batches and packets.
 Deliveries::LaneId Deliveries::lane_for(const Delivery& delivery) const {
     LaneId id{delivery.message.sender.name, Track::main};
     if (delivery.record) return id;
@@ -24,8 +25,8 @@ Deliveries::LaneId Deliveries::lane_for(const Delivery& delivery) const {
     return id;
 }
 
-// Whether the delivery takes the prompt lane. An answer does so only if it overtakes no message
-// that its sender has posted before it.
+// Whether the delivery takes `prompt_`, the queue that bypasses the senders' own queues. An answer
+// does so only if it overtakes no message that its sender has posted before it.
 bool Deliveries::is_prompt(const Delivery& delivery) const {
     if (delivery.traffic == Traffic::background) return true;
     if (!delivery.part.is_answer()) return false;
@@ -55,8 +56,8 @@ bool Deliveries::is_overloaded(const Delivery& request, Duration time_left) cons
 }
 
 // While other deliveries wait, a request is served only if it has time left for about four
-// handlers. Its answer needs a few of our turns to get through a connection, and each turn runs a
-// handler. Serving each request at its last moment would make every answer late.
+// handlers. Its answer needs a few passes of our event loop to get through a connection, and each
+// pass runs a handler. Serving each request at its last moment would make every answer late.
 bool Deliveries::is_too_late(Duration time_left, Duration timeout) const {
     return !lanes_.empty() && time_left < std::clamp(4 * pace_.per_handler(), timeout / 4, timeout / 2);
 }
@@ -82,8 +83,8 @@ std::optional<Delivery> Deliveries::take(TimePoint now) {
     MEMBERLIST_ASSERT(!lanes_.empty() || (size() == prompt_.waiting.size() && total_.bytes == prompt_.bytes));
     const bool is_contested = !prompt_.waiting.empty() && !lanes_.empty();
     if (contested_since_) {
-        // A delivery counts as at least a microsecond, so that the lanes alternate even if the
-        // clock stands still.
+        // A delivery counts as at least a microsecond, so that `prompt_` and the senders' queues
+        // alternate even if the clock stands still.
         const Duration spent = std::max<Duration>(now - *contested_since_, std::chrono::microseconds(1));
         prompt_lead_ += prompt_lead_ <= Duration::zero() ? spent : -spent;
     }
@@ -98,8 +99,8 @@ std::optional<Delivery> Deliveries::take(TimePoint now) {
     return take_from(lane);
 }
 
-// Looking in the prompt lane first keeps the sender's order: an answer is there only if it came
-// before all of that sender's waiting messages.
+// Looking in the priority queue `prompt_` first keeps the sender's order: an answer is there only
+// if it came before all of that sender's waiting messages.
 std::optional<Delivery> Deliveries::take_of(const std::string& sender) {
     std::list<Delivery>& prompt = prompt_.waiting;
     const auto answer = std::ranges::find_if(prompt, [&](const Delivery& any) {

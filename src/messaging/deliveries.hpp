@@ -71,12 +71,12 @@ public:
     }
     void add(Delivery delivery);
     std::optional<Delivery> take(TimePoint now);
-    // Takes this sender's next delivery for the application, whichever lane has the turn.
+    // Takes this sender's next delivery for the application, even if another sender would be next.
     std::optional<Delivery> take_of(const std::string& sender);
 
     bool holds(RecordId record) const { return records_.contains(record); }
     bool has_any_of(const std::string& sender) const { return lanes_.contains({sender, Track::main}); }
-    // Whether a sender's lane still holds a delivery that had arrived by `time`.
+    // Whether any sender's queue still holds a delivery that had arrived by `time`.
     bool has_any_until(TimePoint time) const;
     std::size_t size() const { return total_.messages; }
     // Returns how many of the application's messages it has dropped.
@@ -94,7 +94,7 @@ private:
     using Lanes = std::map<LaneId, Lane>;
 
     // Measures the time from the start of one handler to the start of the next. It is reset
-    // whenever the senders' lanes are empty.
+    // whenever the queues of all senders are empty.
     class Pace {
     public:
         void on_handler(TimePoint now);
@@ -116,12 +116,14 @@ private:
 
     const std::size_t bytes_max_;
     Lanes lanes_;
-    LaneId last_served_;  // lanes take turns in the order of their names
+    // The queue that was served last. The senders' queues are served in the order of their names.
+    LaneId last_served_;
     Lane prompt_;
     Quota::Amount total_;
     std::set<RecordId> records_;
     Pace pace_;
-    // How much more time the prompt lane has had than the senders' lanes, while both had work.
+    // How much more time the deliveries in `prompt_` have had than those in the senders' queues,
+    // while both kinds were waiting.
     Duration prompt_lead_{};
     std::optional<TimePoint> contested_since_;
 };

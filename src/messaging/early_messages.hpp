@@ -1,4 +1,4 @@
-// EarlyMessages: messages to this node, on topics, from senders that are not members yet.
+// EarlyMessages: holds received messages on topics whose senders are not in our member list yet.
 //
 // A node that has just joined may send a message before gossip has told the receiver about it. Such
 // a message waits here for a moment. Bounded in time, number and bytes. For the engine's thread.

@@ -1,4 +1,5 @@
-// Inbox: the connections that other nodes have opened to us.
+// Inbox: reads batches of messages from the connections that other nodes have opened to us, and
+// confirms them.
 //
 // A batch goes to the Receiver as soon as it arrives, so its messages outlive the connection. The
 // batch is confirmed when the handlers of its messages have run. Until then, its sender sends no
@@ -38,9 +39,9 @@ public:
     void on_frame(TimePoint now, StreamId id, const SocketAddress& from, BytesView frame);
     void on_closed(StreamId id) { connections_.erase(id); }
     void flush(TimePoint now, Wire& wire);
-    // Whether a connection is owed a frame or must be closed. This is also true while a
-    // confirmation waits for handlers, which causes no idle turns, because those handlers need
-    // turns anyway.
+    // Whether a connection needs a greeting or a confirmation, or must be closed. This is also true
+    // while a confirmation waits for handlers. That wakes the node no more often, because it has to
+    // run those handlers anyway.
     bool has_work() const { return !owed_.empty(); }
 
 private:

@@ -124,7 +124,8 @@ void Link::on_batch_sent(TimePoint now, Duration transfer_time) {
     transfer_time_ = transfer_time;
 }
 
-// The member decides when it sends a frame, so the state need not be `sending`.
+// The member has confirmed a batch. We cannot control when it sends a confirmation, so the state
+// need not be `sending`.
 void Link::on_confirmed(TimePoint now) {
     MEMBERLIST_ASSERT(is_open());
     enter(now, State::idle);

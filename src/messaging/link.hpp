@@ -1,5 +1,5 @@
-// Link: the state of our connection to one member. It knows no messages and does no I/O: next()
-// says what is due, and Peer does it. Not thread-safe.
+// Link: tracks the state of our TCP connection to one member. It knows no messages and does no I/O:
+// next() says what is due, and Peer does it. Not thread-safe.
 //
 //   closed ──dial──► dialing ──► connected ──greeting──► greeted ──batch──► sending
 //     ▲                              │                                      │    ▲
@@ -76,7 +76,8 @@ public:
     // `transfer_time`: how long the batch's bytes may take on a link that works.
     void on_batch_sent(TimePoint now, Duration transfer_time);
     void on_confirmed(TimePoint now);
-    // Nothing waits to be sent, so earlier failures no longer count, and a new connection is idle.
+    // Call it when nothing waits to be sent. Earlier failures then no longer count, and a new
+    // connection becomes idle.
     void on_no_work(TimePoint now);
     // We have given up the connection or the ping ourselves, so no failure is counted.
     void on_abandoned(TimePoint now);

@@ -11,8 +11,9 @@ void Messaging::send(TimePoint now, Outgoing message) {
 }
 
 Result<void> Messaging::request(TimePoint now, Outgoing message) {
-    // A drain allows two kinds of new request: those that a handler may need before it can answer,
-    // and those that continue an earlier call at another member.
+    // While the node drains its work before a leave, it allows two kinds of new request: those that
+    // a handler may need before it can answer, and those that continue an earlier call at another
+    // member.
     const bool is_part_of_drain = responder_.open_count() > 0 || message.is_redirected;
     if ((drain_ && !is_part_of_drain) || context_.host.has_left())
         return Error{Errc::shutting_down, "this node is leaving the cluster"};

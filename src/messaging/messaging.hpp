@@ -1,4 +1,5 @@
-// Messaging: messages, requests and broadcasts on topics, without sockets, threads or a clock.
+// Messaging: sends and receives messages, requests and broadcasts on topics. It is a state machine,
+// without sockets, threads or a clock.
 //
 // The owner (api/messenger) reports inputs as they come. When next_deadline() has passed, the owner
 // takes a "turn": it calls deliver_next() for as long as it can afford, then advance(), and flush()
@@ -22,7 +23,8 @@ public:
     // Queues a message. If the message has an operation, Host::finish() reports the outcome.
     // Otherwise, a failure is counted and logged.
     void send(TimePoint now, Outgoing message);
-    // See Calls::start().
+    // Sends a request. Unless this returns an error, Host::finish() later reports the reply or the
+    // failure.
     Result<void> request(TimePoint now, Outgoing message);
     // Cancels a send or a request. Returns false if the operation is neither.
     bool cancel(OpId operation);
@@ -30,7 +32,7 @@ public:
     // Refuses new requests, and waits until `deadline` at most for the work that is open now.
     void begin_drain(TimePoint now, TimePoint deadline);
     bool is_draining() const { return drain_.has_value(); }
-    // Whether a drain has begun, and has nothing more to wait for.
+    // Whether begin_drain() has been called, and the work that it waits for is done.
     bool is_drained(TimePoint now);
     // If the deadline has passed, drops, counts and logs what the drain was still waiting for.
     void end_drain(TimePoint now);
@@ -50,10 +52,12 @@ public:
     void advance(TimePoint now);
     bool has_output(TimePoint now) const { return outbox_.next_deadline() <= now || inbox_.has_work(); }
     void flush(TimePoint now, Wire& wire);
-    // When the next turn is due. TimePoint::max() if there is nothing to do.
+    // When the owner should next call deliver_next(), advance() and flush(). TimePoint::max() if
+    // there is nothing to do.
     TimePoint next_deadline() const;
 
-    // The owner reports an input that concerns only one part directly to that part.
+    // These give access to the parts, so that the owner can report an input that concerns only one
+    // part directly to that part.
     Outbox& outbox() { return outbox_; }
     Inbox& inbox() { return inbox_; }
     Responder& responder() { return responder_; }
@@ -65,10 +69,10 @@ private:
         std::string member;
         MessageId message_id = 0;
     };
-    // A drain has two phases. While `has_requests` is set, the drain waits for handlers and open
-    // requests, because they queue more messages. Then it waits for the messages and broadcasts
-    // queued up to that moment. It ignores later messages, or a node that keeps sending would never
-    // be done.
+    // A drain finishes our work before a leave, in two phases. While `has_requests` is set, the
+    // drain waits for handlers and open requests, because they queue more messages. Then it waits
+    // for the messages and broadcasts queued up to that moment. It ignores later messages, or a
+    // node that keeps sending would never be done.
     struct Drain {
         TimePoint began;
         TimePoint deadline;

@@ -1,5 +1,6 @@
-// Outbox: all messages that wait to be sent to single nodes. It decides which Peer acts next, and
-// shares the streams among them. Nothing is sent before flush(). Not thread-safe.
+// Outbox: holds all messages that wait to be sent to single nodes. It decides which Peer (the
+// sender for one member) acts next, and shares the streams among the peers. Nothing is sent before
+// flush(). Not thread-safe.
 //
 // A peer may be due (flush() will advance it), starved (it waits for a free stream), both or
 // neither. These always hold:
@@ -43,7 +44,8 @@ public:
     void on_one_shot_over(TimePoint now, OpId stream, const Error& result);
 
     void flush(TimePoint now, Wire& wire);
-    bool has_work() const;  // whether peers, packets or outcomes wait for a turn
+    // Whether peers, packets or outcomes wait to be processed.
+    bool has_work() const;
     // TimePoint::min() if has_work(); max() if no timer is set either.
     TimePoint next_deadline() const;
 

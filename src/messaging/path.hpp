@@ -16,7 +16,7 @@ enum class Kind : std::uint8_t {
     answer,
 };
 
-// Whether a packet has room for a message.
+// Whether a packet has room for a message, and also for the Preface that names its addressee.
 enum class Fit : std::uint8_t { with_preface, without_preface, too_large };
 
 // Whose socket the message could overflow as a packet; see socket_budget.hpp.

@@ -1,5 +1,5 @@
-// Peer: the messages that wait for streams to one member. It acts on what Link and choose_path()
-// decide.
+// Peer: queues the messages to one member that need a TCP stream, and sends them. It acts on what
+// Link and choose_path() decide.
 //
 // A message stays queued until it is confirmed. If the connection breaks, the next one carries the
 // same messages, provided that the member has not restarted. Not thread-safe.
@@ -85,7 +85,8 @@ private:
     bool is_doubtful_ = false;  // our last dial was slow, and brought no greeting
     unsigned refusals_ = 0;     // batches in a row that the member has refused
 
-    Reach routed_for_ = Reach::dialable;  // the reach for which reroute() last chose paths
+    // How the member could be reached when reroute() last chose between packets and streams.
+    Reach routed_for_ = Reach::dialable;
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
     // Until then, small messages take the connection. Set by a burst or a lost request.
     TimePoint congested_until_ = TimePoint::min();

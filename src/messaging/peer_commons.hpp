@@ -1,4 +1,5 @@
-// PeerCommons: the queues and the streams that all peers share. Not thread-safe.
+// PeerCommons: holds the queues and the streams that the Peer objects of all members share. Not
+// thread-safe.
 #pragma once
 
 #include "base/rate_limit.hpp"

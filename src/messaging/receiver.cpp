@@ -92,7 +92,8 @@ StatusCode Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& en
         return responder_.on_request(now, std::move(delivery), arrival);
     }
     if (!deliveries_.has_room(delivery)) {
-        // On a connection the message is not lost, because the sender tries again.
+        // The queue is full. A message that came on a connection is not lost, because its sender
+        // tries again.
         if (arrival.record) return StatusCode::full;
         context_.drop({Errc::limit_exceeded, delivery.message.topic}, message.from);
         context_.log.write(

@@ -28,7 +28,7 @@ public:
           deliveries_(deliveries) {}
 
     // Receives a message from a packet or a one-shot stream. Returns false if it was only a
-    // preface, which describes the next message.
+    // Preface, which names the addressee and the timeout of the next message.
     bool on_user_message(TimePoint now, UserMessage& message);
     // Receives one message, and may move its payload away. Returns nullopt if the sender is
     // unknown.
@@ -58,7 +58,7 @@ private:
         TimePoint since;
         NodeLeft event;
     };
-    // What a preface has said about the next message.
+    // What a Preface has said about the message that follows it in the same packet.
     struct Announced {
         SocketAddress from;
         std::size_t bytes = 0;

@@ -47,7 +47,8 @@ public:
 
     std::size_t size() const { return queue_.size() + arrivals_.size(); }
     std::uint64_t relayed() const { return relayed_; }
-    // See Stats::relayed_messages_dropped.
+    // How many messages were not relayed, or fewer times than intended; reported as
+    // Stats::relayed_messages_dropped.
     std::uint64_t dropped() const { return dropped_ + queue_.dropped(); }
 
 private:
@@ -65,7 +66,8 @@ private:
     void queue_arrivals();
 
     std::vector<Arrival> arrivals_;  // the messages of the latest packet, until they enter `queue_`
-    core::BroadcastQueue queue_;     // each message is named by its digest
+    // Each message is queued under its keyed hash.
+    core::BroadcastQueue queue_;
     const std::size_t messages_max_;
     const std::size_t message_bytes_max_;
     const HashKey hash_key_;

@@ -18,8 +18,9 @@ bool may_tell(StatusCode status, RequestId id) {
            status == StatusCode::failed;
 }
 
-// The timeout that we assume for a caller that has not told us its own. A shorter timeout would
-// refuse patient callers whom we could serve. It is at least as long as one stream may take.
+// The timeout that we assume for a request whose caller has not sent its timeout. We refuse
+// requests that would wait too long for their handler, so a short guess would turn away callers
+// that are willing to wait. The guess is at least as long as a TCP stream may take.
 Duration assumed_timeout(const Context& context) {
     return std::max<Duration>(std::chrono::seconds(30), 3 * context.tcp_timeout);
 }

@@ -1,4 +1,5 @@
-// Responder: the requests that we have received. Each reaches its handler at most once.
+// Responder: tracks the requests that we have received, and sends their answers. Each request
+// reaches its handler at most once.
 //
 // A request is open from its arrival until it is answered, refused or past its caller's deadline.
 // While open, it is first queued and then with its handler. Afterwards it is remembered if a second
@@ -86,7 +87,7 @@ private:
     Opens open_;
     std::size_t of_application_ = 0;  // open requests with Traffic::application
     DeadlineIndex<RequestId> expiries_;
-    // The documentation of NodeLimits::held_bytes states this share.
+    // The remembered requests get an eighth of NodeLimits::held_bytes, as its documentation states.
     AnswerMemory memory_{context_.limits.held_bytes / 8};
     RateLimit refusals_{refusals_per_second};
     bool is_draining_ = false;

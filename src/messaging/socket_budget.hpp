@@ -1,5 +1,5 @@
-// How much may travel in packets, given that all members share a node's one socket. The rest takes
-// the connections, which have flow control.
+// Limits how much messaging may send and request in UDP packets, because a node has one UDP socket
+// for all members. Further messages take TCP connections, which have flow control.
 //
 // With its stock limits, Linux gives a socket 425,984 bytes in each direction.
 #pragma once

@@ -56,8 +56,9 @@ bool TopicNumbers::on_message(TimePoint now, const NumberMessage& message) {
     return true;
 }
 
-// Tells the member the highest number that we have from it. Answers are limited, because anybody
-// can ask in a member's name, and a small packet holds hundreds of questions.
+// Tells the member the highest broadcast number that we have received from it. These answers are
+// rate-limited, because anybody can ask in a member's name, and a small packet holds hundreds of
+// questions.
 bool TopicNumbers::answer(TimePoint now, std::string_view member) {
     const auto to = context_.host.find_member(member);
     if (!to || is_muted_) return true;
@@ -76,7 +77,7 @@ void TopicNumbers::continue_from(const NumberMessage& answer) {
     const std::uint64_t limit = context_.time_of_day() + in_microseconds(std::chrono::hours(12));
     if (*answer.highest <= last_ || *answer.highest > limit) return;
     // Anybody can send an answer that we did not ask for. So we accept such an answer only if we
-    // have broadcast, and only once until the limits are renewed.
+    // have broadcast, and only once until expire() renews that allowance.
     if (!was_asked && (!has_broadcast_ || !std::exchange(accepts_unasked_, false))) return;
     last_ = *answer.highest;
     context_.telemetry.log.warn(

@@ -39,10 +39,11 @@ public:
     TopicNumbers(Context& context, Outbox& outbox, const TopicBroadcasts& broadcasts)
         : context_(context), outbox_(outbox), broadcasts_(broadcasts), last_(context.time_of_day()) {}
 
-    // Notes that the application uses topics. From the first call on, the first members that we
-    // meet are asked for our highest number. Any thread may call it.
+    // Notes that the application uses topics. From the first call on, we ask the first members that
+    // we meet for the highest broadcast number that they have from us. Any thread may call it.
     void note_use() { is_used_ = true; }
-    // From now on, neither questions nor answers are sent.
+    // From now on, we neither ask members for our highest broadcast number nor answer their
+    // questions.
     void mute() { is_muted_ = true; }
     bool is_muted() const { return is_muted_; }
     // Call it when a broadcast of ours is queued, and will need a number.

@@ -1,4 +1,5 @@
-// TopicQueue: the broadcasts on topics that this node still gossips.
+// TopicQueue: holds the broadcasts on topics that this node still gossips, and picks those for the
+// next packet.
 //
 // The least often sent goes first, and of those the oldest. A message is "owed" until it has had
 // `owed_transmits`. Its further repeats use spare room, and are given up once `repeated_max` newer
@@ -23,8 +24,9 @@ namespace memberlist::messaging {
 
 class TopicQueue {
 public:
-    // How often every message should be sent. One of these transmits goes to the next member in the
-    // ring of core::Gossip. The others spread the message faster, and make up for lost packets.
+    // How often every message should be sent at least. core::Gossip sends one of these copies to
+    // this node's successor in a fixed order of all members, so that the message reaches everybody.
+    // The other copies spread the message faster, and make up for lost packets.
     static constexpr std::uint32_t owed_transmits = 3;
     // After this many newer messages, a message is no longer repeated. Every receiver remembers at
     // least 1,024 numbers of a sender, so no receiver mistakes a repeat for a stale broadcast.

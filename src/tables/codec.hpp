@@ -65,7 +65,8 @@ void append_section(const Section& section, Bytes& out);
 // Decodes a payload and validates all of its records. Returns nullopt if it is malformed.
 std::optional<Message> decode_message(BytesView payload);
 
-// The hash of one map's state. A digest in a compare is the sum of such hashes over several maps.
+// The hash of one map's epoch and version. To find out which maps differ, members exchange sums of
+// these hashes over several maps.
 std::uint64_t digest_of(std::uint64_t epoch, std::uint64_t version);
 
 }  // namespace memberlist::tables

@@ -22,7 +22,8 @@ struct Outputs {
         Kind kind = news;
         std::string member;
         Bytes payload{};
-        LogicalTime request = 0;  // the id to report with the result; 0 for news
+        // The id to report with the result; 0 for a message that only passes changes on.
+        LogicalTime request = 0;
         Duration timeout{};
     };
     struct EndedSync {
@@ -32,7 +33,7 @@ struct Outputs {
 
     std::vector<Send> sends;
     std::vector<EndedSync> ended_syncs;
-    // Why the table cannot catch up. Set only in the turn in which the table gets stuck.
+    // Why the table cannot catch up. Set only at the moment when the table gets stuck.
     std::optional<std::string> why_stuck;
     std::uint64_t failed_pulls = 0;
     // The members whose maps no longer fit TableLimits::total_bytes.
@@ -41,10 +42,14 @@ struct Outputs {
 };
 
 struct Timing {
-    Duration round{};           // the time between rounds of news, and between waves of compares
-    Duration compare{};         // the time between the periodic compares that repair lost news
+    // The time between two sends of recent changes, and between two groups of requests for
+    // versions.
+    Duration round{};
+    // The time between the periodic comparisons of versions, which repair lost changes.
+    Duration compare{};
     Duration answer_timeout{};  // how long we wait for a member before we ask another
-    Duration pull_timeout{};    // the limit up to which the timeout of a pull doubles
+    // The timeout of a request for maps doubles after each timeout, up to this limit.
+    Duration pull_timeout{};
 };
 
 // What the node knows about which members ignore requests. All tables of the node share this
@@ -54,7 +59,7 @@ struct MemberKnowledge {
 
     virtual bool ignores_requests(const std::string& member) const = 0;
     virtual void note_requests_ignored(const std::string& member) = 0;
-    // Whether a table has pings or questions open with the member.
+    // Whether a table is testing, with pings and requests, if the member ignores requests.
     virtual bool is_under_inquiry(const std::string& member) const = 0;
 };
 

@@ -29,8 +29,9 @@ void Inquiries::send_due(TimePoint now) {
     }
 }
 
-// Another table may have found that the member ignores requests. That result is adopted only here,
-// after the member has had time to disprove it by answering our own compare.
+// Begins to test whether the member ignores requests. If another table has already found that it
+// does, that result is adopted only here, after the member has had time to disprove it by answering
+// our own request.
 Inquiries::Stage Inquiries::begin(TimePoint now, const std::string& member) {
     MEMBERLIST_ASSERT(!is_open(member));
     if (const MemberKnowledge* const node = context_.knowledge) {
@@ -105,9 +106,9 @@ Inquiries::Ping Inquiries::send_ping(const std::string& member) {
     return ping;
 }
 
-// Sends one question on a stream and two in packets: the stream gets through where packets are
-// lost, and the packets where TCP is blocked. A question is a pull that names no map. Its answer
-// has only two bytes, and so gets through wherever an ack does.
+// Sends three test requests, one on a stream and two in packets: the stream gets through where
+// packets are lost, and the packets where TCP is blocked. Each is a request for maps that names no
+// map. Its answer has only two bytes, and so gets through wherever an ack does.
 LogicalTime Inquiries::send_questions(const std::string& member) {
     using Send = Outputs::Send;
     for (const Send::Kind kind : {Send::stream_request, Send::plain_request, Send::plain_request}) {

@@ -32,7 +32,7 @@ public:
     // `context` and `partners` must outlive this object.
     Inquiries(Context& context, Partners& partners) : context_(context), partners_(partners) {}
 
-    // Call it when a compare has been sent to the member. Begins an inquiry if
+    // Call it when we have asked the member for its versions. Begins an inquiry if
     // Partners::is_in_doubt() holds for the member, and it has no inquiry yet.
     void on_asked(TimePoint now, const std::string& member);
     void forget(const std::string& member) { inquiries_.erase(member); }
@@ -46,12 +46,13 @@ public:
     TimePoint next_deadline() const;
 
 private:
-    // The pause before the first ping. Most members answer our compare during it, and need no ping.
+    // The pause before the first ping. Most members answer our request for their versions during
+    // this pause, and need no ping.
     struct Waiting {
         TimePoint until;
     };
-    // Another table of this node is inquiring about the member. We adopt that table's result, even
-    // if our own compare has timed out by then.
+    // Another table of this node is testing whether the member ignores requests. We adopt that
+    // table's result, even if our own request to the member has timed out by then.
     struct Following {
         TimePoint next_look;
     };
@@ -73,11 +74,11 @@ private:
         Ping ping;
         TimePoint sent;
     };
-    // The member has acked, and we wait for its answer to the questions.
+    // The member has acked the first ping, and we wait for its answer to our test requests.
     struct Questioning {
         LogicalTime last_question = 0;
     };
-    // The questions have timed out. The last ping tests whether the member is still reachable.
+    // Our test requests have timed out. The last ping tests whether the member is still reachable.
     struct LastPing {
         Ping ping;
     };

@@ -23,10 +23,10 @@ void News::send_due(TimePoint now) {
     }
 }
 
-// Returns the packets of one round: the fresh changes, and the last round's changes again in case
-// they were lost. Under steady writes these costly repeats are left out, because a writer's next
-// change soon reveals a loss. After a short burst no further change follows, so the repeats are
-// needed.
+// Returns the packets to send now: the new changes, and the changes of the previous send again in
+// case they were lost. Under steady writes these costly repeats are left out, because a writer's
+// next change soon reveals a loss. After a short burst no further change follows, so the repeats
+// are needed.
 std::vector<Bytes> News::take_round() {
     constexpr std::uint64_t burst_rounds_max = 20;
     const Versions repeated = std::exchange(sent_once_, fresh_);

@@ -1,6 +1,6 @@
-// News: passes changes on to the other members that hold the table, each change in up to two
-// rounds. A round has a few packets. Changes that do not fit are found by the periodic compares.
-// Not thread-safe.
+// News: passes recent changes on to the other members that hold the table. Changes are sent in
+// periodic rounds of a few packets, each change in up to two rounds. Changes that do not fit are
+// found later, when members compare their versions. Not thread-safe.
 //
 // A change is first in `fresh_`, after one round in `sent_once_`, and after the next forgotten.
 // What always holds: a round leaves no change fresh, so news ends when the changes do.
@@ -36,8 +36,8 @@ private:
     Partners& partners_;
     Versions fresh_;
     Versions sent_once_;
-    // How many rounds in a row had fresh changes and, with the repeats, needed more than one
-    // packet.
+    // How many sends in a row had new changes and, together with the repeats of earlier changes,
+    // needed more than one packet.
     std::uint64_t crowded_rounds_ = 0;
     TimePoint next_round_ = TimePoint::min();
 };

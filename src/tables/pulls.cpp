@@ -12,7 +12,7 @@ namespace {
 // The most members that we pull from at once, not counting stalled pulls.
 constexpr std::size_t sources_max = 32;
 constexpr std::size_t maps_per_pull = 4'096;
-// We turn to other members if a source seems slower than 8 Mbit/s.
+// We turn to other members if the member that we pull from seems slower than 8 Mbit/s.
 constexpr Duration usual_time_per_byte = std::chrono::microseconds(1);
 // The bytes of stalled pulls are assumed to arrive at 1 Mbit/s. The slow link may be our own, and
 // then each further pull would make all the others late.
@@ -190,7 +190,8 @@ void Pulls::on_gone(const std::string& member) {
     failures_.erase(member);
 }
 
-// A pull is needless if other members have meanwhile supplied that version, or its epoch has ended.
+// Whether the version that `entry` asks for need not be fetched any more, because other members
+// have meanwhile supplied it, or its epoch has ended.
 bool Pulls::is_dispensable(const PendingPulls::value_type& entry) const {
     const auto& [writer, pending] = entry;
     const std::uint64_t epoch = pending.epoch != 0 ? pending.epoch : replicas_.position(writer).epoch;

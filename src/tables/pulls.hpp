@@ -1,4 +1,5 @@
-// Pulls: the maps of which we lack a version, and the requests that fetch them.
+// Pulls: tracks the other members' maps of which we lack a version, and sends the requests
+// ("pulls") that fetch them.
 //
 // Answers that are too large for a packet share our link, so we request only about a megabyte of
 // them at a time. If all came at once, all would be late, and would be fetched again. Not
@@ -31,8 +32,10 @@ public:
         bool is_news = false;  // the change is recent, so we pass it on once it arrives
         LogicalTime noticed_at = 0;
         std::size_t map_bytes = 0;
-        std::uint64_t pulled_epoch = 0;      // our replica's epoch when the request was sent
-        bool is_epoch_from_writer = false;   // the writer itself has named `epoch`
+        std::uint64_t pulled_epoch = 0;  // our replica's epoch when the request was sent
+        // The highest version that an answer to our requests has named. Changes that members pass
+        // on unasked do not count.
+        bool is_epoch_from_writer = false;
         std::uint64_t answered_version = 0;  // the highest version named by an answer, not by news
     };
     using PendingPulls = std::map<std::string, PendingPull, std::less<>>;  // by writer

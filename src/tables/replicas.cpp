@@ -93,8 +93,9 @@ Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const 
     if (section.kind == Section::ended) return is_same_epoch ? Outcome::ask_writer : Outcome::ignored;
     if (replica.is_former(section.epoch) && !is_from_writer) return Outcome::ignored;
     if (is_from_writer && origin.pulled_epoch) replica.awaits_writer_until = TimePoint::min();
-    // The writer has just returned, and only its own answer counts. The writer is asked again,
-    // because our first pull from it may fail, or bring less than this section shows.
+    // The map's writer has just rejoined the cluster, so we accept its map only from the writer
+    // itself. The writer is asked again, because our first request to it may fail, or bring less
+    // than this section shows.
     if (now < replica.awaits_writer_until) return Outcome::ask_writer;
     if (!is_same_epoch) {
         const bool is_vouched = section.kind == Section::snapshot && origin.pulled_epoch == replica.epoch;
@@ -221,8 +222,8 @@ bool Replicas::has(std::string_view writer, std::uint64_t epoch, std::uint64_t v
     return replica.is_shown() && replica.epoch == epoch && replica.version >= version;
 }
 
-// A head does not say which entries have changed, so each missing version counts as one entry of
-// average size.
+// Estimates the bytes that our replica lacks. `head` does not say which entries have changed, so
+// each missing version counts as one entry of average size.
 std::size_t Replicas::missing_bytes(const Section& head) const {
     const Replica& replica = find(head.writer);
     if (replica.map == nullptr || replica.epoch != head.epoch) return head.map_bytes;

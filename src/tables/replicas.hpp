@@ -1,5 +1,6 @@
-// Replicas: our own map and those of the others, with the rules of docs/internals/tables.md for
-// accepting a section and for answering. Bounded by TableLimits::total_bytes. Not thread-safe.
+// Replicas: stores our own map of a replicated table, and our copies of the other members' maps. It
+// applies received sections (updates of one map) and builds answers, by the rules of
+// docs/internals/tables.md. Bounded by TableLimits::total_bytes. Not thread-safe.
 //
 // Each map has one writer. Its epoch is a random number that the writer draws when it opens the
 // table. The replica of a map is:

@@ -20,8 +20,8 @@ Result<void> Replicator::write(std::string_view key, std::optional<std::string_v
 
 void Replicator::on_joined(TimePoint now, const std::string& member) {
     if (member == context_.self || partners_.contains(member)) return;
-    // A disputed member was a suspect when we joined, and appears only now that it has refuted. It
-    // has been a member all along, so syncs must wait for it.
+    // A member in `disputed` was a suspect when we joined, and appears only now that it has refuted
+    // the suspicion. It has been a member all along, so syncs must wait for it.
     partners_.add(context_.disputed.contains(member) ? Arrival(FromTheStart{}) : JoinedAt{now}, member);
     syncs_.on_joined();
     if (replicas_.on_return(now, member))
@@ -65,10 +65,10 @@ std::optional<Bytes> Replicator::on_request(TimePoint now, const std::string& se
     return answer;
 }
 
-// Whether our answer is marked as settled, which lets the asker's sync skip members that it cannot
-// reach. So we must know of no holder whose map our answer would leave out. If the asker is the
-// only other member that we know, the asker's other members are from a cluster that we have not
-// met.
+// Whether to mark our answer as settled (complete), which lets the asker skip members that it
+// cannot reach while it catches up. That requires that our answer leaves out no map that we know to
+// exist. If the asker is the only other member that we know, the asker's other members are from a
+// cluster that we have not met.
 bool Replicator::can_speak_for_others(const std::string& asker) {
     return partners_.has_other_than(asker) && syncs_.is_caught_up() && !partners_.is_searching() &&
            !pulls_.is_far_behind(asker) && replicas_.view()->omitted.empty();
@@ -101,10 +101,10 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply) {
     }
     const bool is_settled = reply.answer->type == Message::settled_answer;
     accept_or_pull(now, reply.sender, *reply.answer);
-    // A settled answer names all holders, so the other members need no compare. We rely on that
-    // only while catching up: a member that we meet later may come from another cluster, of which
-    // this holder knows nothing. For the same reason, we must have joined our seeds before the
-    // compare was sent.
+    // A settled answer names all members that hold the table, so we need not ask the other members.
+    // We rely on that only while catching up: a member that we meet later may come from another
+    // cluster, of which the answer's sender knows nothing. For the same reason, we must have joined
+    // our seeds before the request was sent.
     if (is_settled && !syncs_.is_caught_up() && syncs_.was_node_ready_at(reply.request))
         partners_.note_all_named(now, reply.sender);
     partners_.on_compared(now, compare, is_settled ? Answer::settled : Answer::unsettled);
@@ -114,8 +114,9 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply) {
 }
 
 // Whether the section shows entries of a writer that gossip has yet to tell us about. If we
-// remember the section's epoch, the writer is not new, but has failed or left. A disputed writer
-// counts even with an empty map, because it may have entries that the sender has not heard of.
+// remember the section's epoch, the writer is not new, but has failed or left. A writer whose
+// liveness is disputed (see DisputedMembers) counts even with an empty map, because it may have
+// entries that the sender has not heard of.
 bool Replicator::is_of_unlisted_writer(const Section& section) const {
     const bool may_have_entries = section.map_bytes > 0 || context_.disputed.contains(section.writer);
     return section.kind != Section::ended && may_have_entries && section.writer != context_.self &&
@@ -138,7 +139,8 @@ void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
     });
     if (unmet.empty()) return;
     syncs_.on_pull_failed(now);
-    // A source that has answered or refused no longer has the map, and perhaps nobody has.
+    // If the asked member has answered or refused, it no longer has the map, and perhaps nobody
+    // has. That does not count as a failed request.
     if (reply.answer || reply.is_refusal()) return;
     for (const auto& pending : unmet) pulls_.note_failure(pending);
     ++context_.out.failed_pulls;
@@ -186,9 +188,9 @@ Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas
     return outcome;
 }
 
-// Applies each section, or pulls the map if the section only shows that we lack a version. Changes
-// from answers are not passed on as news: the other members have them already, and a newcomer would
-// gossip the whole table.
+// Applies each section of the message, or requests the map if the section only shows that we lack a
+// version. Changes from answers to our requests are not passed on to other members: those have them
+// already, and a newcomer would gossip the whole table.
 void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const Message& message) {
     const bool is_news = message.type < Message::answer;
     for (const Section& section : message.sections) {
@@ -225,7 +227,7 @@ Outputs Replicator::advance(TimePoint now) {
     return std::exchange(context_.out, {});
 }
 
-// When an application stops renewing its entries, all expire together. Each turn erases only a few,
+// When an application stops renewing its entries, all expire together. Each call erases only a few,
 // so that the node's thread can answer probes in between.
 void Replicator::erase_expired(TimePoint now) {
     constexpr int entries_per_turn = 64;
@@ -246,8 +248,8 @@ void Replicator::send_compares(TimePoint now) {
                                       .payload = payload,
                                       .request = id,
                                       .timeout = context_.timing.answer_timeout});
-        // Until we have joined, even holders ack our pings and drop our requests, so an inquiry
-        // would mistake them for members without tables.
+        // Until we have joined, even members that hold the table ack our pings and drop our
+        // requests, so Inquiries would mistake them for members without tables.
         if (syncs_.is_node_ready()) inquiries_.on_asked(now, member);
     }
 }

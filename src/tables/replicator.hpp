@@ -1,4 +1,5 @@
-// Replicator: one table as a state machine, without sockets, threads or a clock.
+// Replicator: keeps one replicated table up to date with the other members. It is a state machine,
+// without sockets, threads or a clock.
 //
 // The owner (api/running_table) reports inputs as they come. After them, and when next_deadline()
 // has passed, the owner calls advance() and performs the outputs. Each request ends with one
@@ -85,11 +86,13 @@ private:
     News news_{context_, replicas_, partners_};
     Inquiries inquiries_{context_, partners_};
     Syncs syncs_{context_, partners_, pulls_, replicas_};
-    std::set<LogicalTime> compares_;  // the ids of the open compares
+    // The ids of our open requests that ask a member which of its maps differ from ours.
+    std::set<LogicalTime> compares_;
     // All open requests by id, each with the asked member's epoch as we knew it when we sent the
     // request.
     std::map<LogicalTime, std::uint64_t> asked_epochs_;
-    bool is_stuck_ = false;  // see Outputs::why_stuck
+    // Whether the table cannot catch up; Outputs::why_stuck reports the reason.
+    bool is_stuck_ = false;
 };
 
 }  // namespace memberlist::tables

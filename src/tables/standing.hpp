@@ -1,6 +1,6 @@
-// Standing: what we know about whether a member holds the table. need_of(): what a sync needs from
-// a member with that standing. docs/internals/tables.md describes both, under "Finding the holders"
-// and "Syncing".
+// Standing records what we know about whether a member holds (has opened) a replicated table.
+// need_of() decides whether a sync, which brings our copy of the table up to date, must wait for
+// that member. docs/internals/tables.md describes both, under "Finding the holders" and "Syncing".
 #pragma once
 
 #include <variant>
@@ -11,20 +11,21 @@ namespace memberlist::tables {
 
 // Nothing shows whether the member holds the table. Silence proves nothing, as packets get lost.
 struct Unknown {};
-// The member has the table open: it has sent a payload, or another holder has named its map.
+// The member has the table open: it has sent a message about the table, or another member with the
+// table has named this member's map.
 struct Holder {
     LogicalTime since = 0;
 };
-// The member has said that it lacks the table. If it opens the table later, its own sync finds us.
+// The member has said that it lacks the table. If it opens the table later, it will contact us.
 struct Refusing {};
 // The member acks pings, but reads no requests, like a plain Go member. See Inquiries.
 struct Ignoring {};
-// The member was missing from a settled answer, in which a holder that is caught up names all
-// holders. This standing spares a newcomer from asking every plain Go member, but counts only as
-// long as some holder gives settled answers.
+// The member was missing from a settled answer, in which a member that is caught up names all
+// members that hold the table. This standing spares a newcomer from asking every plain Go member,
+// but counts only as long as some member gives settled answers.
 struct Unnamed {
-    // Until this time, a sync waits for the member's own answer, because the holder may be cut off
-    // from the member.
+    // Until this time, a sync waits for the member's own answer, because the node that left the
+    // member out may merely be cut off from it.
     TimePoint awaited_until;
 };
 
@@ -41,8 +42,10 @@ using Arrival = std::variant<FromTheStart, JoinedAt>;
 struct Evidence {
     Standing standing = Unknown{};
     Arrival arrival = FromTheStart{};
-    LogicalTime answered = 0;  // the id of the last compare that the member has answered
-    LogicalTime failed = 0;    // when a compare with the member last ended without an answer
+    // The id of our last request for the member's versions that the member has answered.
+    LogicalTime answered = 0;
+    // When such a request for its versions last ended without an answer.
+    LogicalTime failed = 0;
 
     template <class Kind>
     bool is() const {
@@ -50,7 +53,7 @@ struct Evidence {
     }
 };
 
-// One attempt of a sync to hear from the members.
+// One attempt of a sync to hear from the members which versions of the table they have.
 struct Poll {
     LogicalTime begun = 0;
     TimePoint skips_from{};  // from this time on, the sync may skip silent members
@@ -59,12 +62,13 @@ struct Poll {
 enum class Need : std::uint8_t {
     nothing,
     its_answer,  // the sync asks the member, and waits for the answer
-    // The sync waits without asking, because a holder is expected to tell us about the member.
+    // The sync waits without asking, because a member that holds the table is expected to tell us
+    // about this member.
     waiting,
 };
 
-// What the poll still needs from this member. `last_settled` is the id of the last compare that got
-// a settled answer, from any member.
+// Whether the poll must still ask this member, or wait for it. `last_settled` is the id of our last
+// request that got a settled (complete) answer, from any member.
 Need need_of(const Evidence& member, const Poll& poll, LogicalTime last_settled, TimePoint now);
 
 }  // namespace memberlist::tables

@@ -64,14 +64,15 @@ void Syncs::on_joined() {
     if (!std::exchange(has_met_a_member_, true)) syncs_[the_table] = {};
 }
 
-// After a failed pull, each sync polls again: only new answers show what is still missing, and
-// which other member has it.
+// After a request for a map has failed, each sync polls the members again: only new answers show
+// what is still missing, and which other member has it.
 void Syncs::on_pull_failed(TimePoint now) {
     for (auto& [caller, sync] : syncs_) restart(now, sync);
 }
 
-// No pull will fetch the version that an answer gave at the time `named`, so the syncs that need it
-// poll again. A sync that began pulling before that time does not need it.
+// We are not going to fetch a version that a member's answer named at the time `named`, so the
+// syncs that need that version poll the members again. A sync that began fetching before that time
+// does not need it.
 void Syncs::on_answer_unused(TimePoint now, LogicalTime named) {
     for (auto& [caller, sync] : syncs_) {
         const auto* const pulling = std::get_if<Pulling>(&sync.stage);
@@ -153,7 +154,7 @@ std::vector<Poll> Syncs::polls() const {
 }
 
 // The nodes that were suspects when we joined, and are not in our member list yet. Each may be the
-// only one with some entries, so a poll waits for them until a holder that is caught up has
+// only one with some entries, so a poll waits for them until a member with an up-to-date table has
 // answered (rule 3 of "Syncing" in docs/internals/tables.md).
 std::vector<std::string> Syncs::awaited_suspects(const Poll& poll) const {
     std::vector<std::string> names;
@@ -183,9 +184,9 @@ std::string Syncs::obstacle(TimePoint now, const Sync& sync) const {
     return "the holders do not agree yet on who is a member";
 }
 
-// The result becomes a warning, so harmless delays are left out. `wait_max` gives a crashed member
-// time to be declared failed. A join that hangs has a warning of its own. A slow link is no
-// obstacle while maps keep arriving.
+// Describes what keeps the table from catching up. The text becomes a warning, so harmless delays
+// are left out. `wait_max` gives a crashed member time to be declared failed. A join that hangs has
+// a warning of its own. A slow link is no obstacle while maps keep arriving.
 std::optional<std::string> Syncs::lasting_obstacle(TimePoint now) const {
     const Duration wait_max = 10 * context_.timing.answer_timeout;
     if (const auto own = syncs_.find(the_table); own != syncs_.end()) {

@@ -1,4 +1,5 @@
-// Syncs: the syncs under way, and whether the table is caught up.
+// Syncs: runs the syncs of one replicated table, which bring our copy up to date with the other
+// members, and tracks whether the table is caught up.
 //
 // The table runs a sync of its own until it is caught up, so it catches up whether or not the
 // application asks for a sync. Not thread-safe.
@@ -40,9 +41,10 @@ public:
     }
     bool was_node_ready_at(LogicalTime request) const { return ready_since_ && request > *ready_since_; }
     void on_joined();
-    // A pull has not brought what a sync may be waiting for.
+    // Call it when a request for a map has not brought a version that a sync may be waiting for.
     void on_pull_failed(TimePoint now);
-    // An answer has named a version that no pull will fetch. `named` is when it did.
+    // Call it when a member's answer has named a version of a map that we are not going to fetch.
+    // `named` is the logical time of that answer.
     void on_answer_unused(TimePoint now, LogicalTime named);
     // An answer has named the entries of a writer that is not in our member list.
     void on_unlisted_writer(TimePoint now);
@@ -65,7 +67,8 @@ private:
     struct Pulling {
         LogicalTime up_to = 0;
     };
-    // The pause before the next poll, so that a lasting fault causes no flood of compares.
+    // The pause before the members are polled again, so that a lasting fault causes no flood of
+    // requests.
     struct Resting {
         TimePoint until;
     };

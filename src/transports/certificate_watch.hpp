@@ -45,7 +45,7 @@ private:
     void renew() try {
         std::string warning = tls_.renew(std::chrono::system_clock::now(), policy_);
         if (!warning.empty()) warn_(std::move(warning));
-    } catch (const std::bad_alloc&) {  // the next round tries again
+    } catch (const std::bad_alloc&) {  // the next periodic check tries again
     }
 
     TlsContexts& tls_;

@@ -1,4 +1,5 @@
-// Channel: the settings that Inbound and Outbound share.
+// Channel: the settings that the TCP transport's receiving side (Inbound) and sending side
+// (Outbound) share.
 #pragma once
 
 #include <functional>

@@ -67,8 +67,8 @@ Error other_protocol(BytesView bytes, std::string_view expected) {
     return {Errc::unknown_message_type, "the peer speaks " + spoken + ", not " + std::string(expected)};
 }
 
-// We drop a packet with a wrong digest, whereas dskit only warns. The frame has no length, so only
-// the digest shows that the packet is whole.
+// We drop a packet with a wrong MD5 checksum, whereas dskit only warns. dskit's frame has no
+// length, so only the checksum shows that the packet is whole.
 FoundFrame read_dskit(BytesView bytes, bool has_ended, std::size_t packet_bytes_max) {
     if (bytes[0] == dskit_opening[0]) return std::optional(Frame{.is_stream = true, .size = 1});
     if (bytes[0] != dskit_packet) return other_protocol(bytes, "dskit's transport");

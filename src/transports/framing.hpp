@@ -1,5 +1,6 @@
-// What the dialer of a connection sends: packets, or the opening of a stream. Answers on a stream
-// have no frames. No I/O and no state.
+// Encodes and decodes the frames in which dskit and Alertmanager send memberlist's traffic over
+// TCP. The dialer of a connection sends either packets or the opening of a stream. Answers on a
+// stream have no frames. No I/O and no state.
 //
 //   dskit          01 | n:u8 | address[n] | packet | md5(packet), ended by the connection's end
 //                  02 | stream

@@ -126,8 +126,9 @@ void Inbound::admit(const std::shared_ptr<Link>& link, const SocketAddress& peer
     asio::co_spawn(listening_.get_executor(), serve(std::move(place)), asio::detached);
 }
 
-// At a limit, closes an older connection. The new one is always admitted, because it may be a join,
-// whereas a member whose connection is closed simply dials again.
+// Closes an older connection if a limit on connections is reached. The new connection is always
+// admitted, because it may be a join, whereas a member whose connection is closed simply dials
+// again.
 void Inbound::make_room(const SocketAddress& peer) {
     const auto is_open = [](const Connection& any) { return !any.link->is_closed(); };
     const auto is_sibling = [&](const Connection& any) {

@@ -105,7 +105,7 @@ asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
     error = explained(error);
     if (error) TlsContexts::of(*tls).on_failed_handshake(error);
     if (error && dialed) TlsContexts::of(*tls).forget_session(*dialed);
-    // A node without TLS takes our greeting for nonsense, and hangs up.
+    // A node without TLS takes our TLS ClientHello for nonsense, and hangs up.
     const bool has_hung_up = error == Errc::stream_closed || error == std::errc::connection_reset;
     const bool was_silent = !secure_->has_heard_peer();
     co_return dialed&& has_hung_up&& was_silent ? make_error_code(TlsErrc::plaintext_peer) : error;

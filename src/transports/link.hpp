@@ -28,22 +28,23 @@ public:
 
     // Takes the next connection of a non-blocking socket, and never waits; see os::accept_socket().
     std::error_code accept(os::Socket listening, SocketAddress& peer);
-    // Connects, with a handshake unless `tls` is null. The system replaces an unspecified `source`.
+    // Connects, with a TLS handshake unless `tls` is null. If `source` is unspecified, the system
+    // chooses the local address.
     asio::awaitable<std::error_code> dial(SocketAddress to, std::shared_ptr<Tls> tls, IpAddress source = {});
     // Like dial(), followed by the opening of a stream, if the route has one.
     asio::awaitable<std::error_code> dial_stream(SocketAddress to, Route route);
     // The handshake of an accepted connection.
     asio::awaitable<std::error_code> accept_tls(std::shared_ptr<Tls> tls);
 
-    // Appends at least one byte. Errc::stream_closed: the peer has ended.
+    // Appends at least one byte. Fails with Errc::stream_closed if the peer has stopped sending.
     asio::awaitable<std::error_code> read(Bytes& into);
     // Writes all of `bytes`. With TLS, they end a TLS record, because Alertmanager discards
     // whatever follows a frame in the same record.
     asio::awaitable<std::error_code> write(BytesView bytes);
-    // Reads and discards until the connection ends, and returns how.
+    // Reads and discards until the connection ends, and returns the error that ended it.
     asio::awaitable<std::error_code> drain();
 
-    // Lets the last bytes written wait for end_writing(), so that they travel with it.
+    // Holds back the last bytes written until end_writing(), so that they travel with TCP's FIN.
     void send_with_end();
     // Shuts down our direction of TCP. We send no TLS close_notify: Go, like us, accepts an end
     // between two records instead, and each framing shows whether its content is whole.

@@ -162,8 +162,8 @@ asio::awaitable<void> Outbound::await_end(std::shared_ptr<Outbound> self, Socket
         self->channel_.on_drop(to, {Errc::timed_out, "packets lost, because the peer acknowledges none"});
 }
 
-// At the limit, closes the oldest connection to make room. That one is either a lasting connection,
-// or has stalled.
+// Creates a connection. If too many are open, closes the oldest to make room. The oldest either is
+// kept open between packets, or has stalled.
 std::shared_ptr<Link> Outbound::new_link() {
     std::erase_if(links_, [](const std::weak_ptr<Link>& any) { return any.expired(); });
     if (links_.size() >= channel_.limits.connections) {

@@ -15,7 +15,8 @@
 
 namespace memberlist::transports {
 
-// A result of packet_frame(). Its bytes count once, however many peers it waits for.
+// A packet that packet_frame() has encoded for the wire. Its bytes count once toward the limits,
+// however many peers it is queued for.
 struct SharedFrame {
     explicit SharedFrame(Bytes bytes_) : bytes(std::move(bytes_)) {}
 
@@ -46,7 +47,8 @@ private:
         std::deque<std::shared_ptr<SharedFrame>> waiting;
         std::size_t held = 0;  // bytes that wait or are being sent
         std::size_t writers = 0;
-        std::shared_ptr<Link> lasting;  // Alertmanager's framing only
+        // The connection that stays open between packets. Only Alertmanager's framing uses one.
+        std::shared_ptr<Link> lasting;
     };
     class Writer;
 

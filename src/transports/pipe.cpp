@@ -36,7 +36,8 @@ public:
     }
 
 private:
-    // After a lack of memory, nothing more is sent, and the stream runs into its deadline.
+    // Posts `task` to the transport's thread. After a lack of memory, nothing more is sent, and the
+    // stream runs into its deadline.
     template <class Task>
     void post(std::shared_ptr<Pipe> pipe, Task task) {
         try {
@@ -59,8 +60,8 @@ void Pipe::Group::add(const std::shared_ptr<Pipe>& pipe) {
     pipes_.push_back(pipe);
 }
 
-// At the limit, closes the oldest lingering link, because it is the most likely to have received
-// its TLS session ticket already.
+// Keeps a finished connection open for a moment. If too many linger, closes the oldest, because it
+// is the most likely to have received its TLS session ticket already.
 void Pipe::Group::let_linger(const std::shared_ptr<Link>& link) {
     constexpr std::size_t lingering_max = 256;
     std::erase_if(lingering_, [](const std::weak_ptr<Link>& any) { return any.expired(); });

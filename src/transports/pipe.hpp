@@ -1,4 +1,5 @@
-// Pipe: joins a Link to the node's side of a stream. The node enforces the stream's deadlines.
+// Pipe: moves the bytes of one memberlist stream between a TCP connection (Link) and the node. The
+// node enforces the stream's deadlines.
 #pragma once
 
 #include <deque>
@@ -11,7 +12,7 @@ namespace memberlist::transports {
 // All functions except handle() must be called on the transport's thread.
 class Pipe : public std::enable_shared_from_this<Pipe> {
 public:
-    // What the pipes of one transport share.
+    // The state that all Pipe objects of one transport share, so that they can be closed together.
     class Group {
     public:
         explicit Group(Duration linger_time) : linger_time_(linger_time) {}
@@ -40,9 +41,11 @@ public:
     Pipe(const Pipe&) = delete;
     Pipe& operator=(const Pipe&) = delete;
 
-    // Returns the node's side, whose calls are posted to the transport's thread.
+    // Returns the object through which the node uses this stream. Its calls are posted to the
+    // transport's thread.
     std::unique_ptr<TransportStream> handle();
-    // Call one of these, once.
+    // Call exactly one of the next two functions, once: for an accepted stream, or to dial a new
+    // one.
     void start_accepted(StreamPort port, Bytes first);
     void start_dialing(StreamPort port, const SocketAddress& to, Route route);
 

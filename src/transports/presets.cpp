@@ -19,8 +19,9 @@ Config guest_config(Framing framing, std::shared_ptr<Tls> tls, const TransportLi
 }  // namespace
 
 // Go: dskit's kv/memberlist/memberlist_client.go buildMemberlistConfig. Differences: larger
-// messages than `udp_buffer_size` travel alone; rings are compressed already, so we do not
-// compress; and we send one ping per probe, because TCP already resends what is lost.
+// messages than `udp_buffer_size` travel alone; dskit's payloads (hash rings) are compressed
+// already, so we do not compress; and we send one ping per probe, because TCP already resends what
+// is lost.
 Config dskit_config(std::shared_ptr<Tls> tls, const TransportLimits& limits) {
     Config config = guest_config(Framing::dskit, std::move(tls), limits);
     config.probe_interval = std::chrono::seconds(5);

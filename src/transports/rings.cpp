@@ -27,7 +27,8 @@ struct OwnedToken {
     double* share = nullptr;  // points to the share of the token's owner
 };
 
-// A token owns the keys from the previous token up to itself. Go: ring/ring.go CountTokens.
+// Adds to each owner's share the part of the hash ring that its tokens own. A token owns the keys
+// from the previous token up to itself. Go: ring/ring.go CountTokens.
 void add_shares(std::vector<OwnedToken>& tokens) {
     constexpr double keys = 4'294'967'296.0;
     if (tokens.empty()) return;
@@ -62,8 +63,8 @@ std::uint64_t number_in(protozero::pbf_reader fields, std::uint32_t field) {
     return fields.next(field, protozero::pbf_wire_type::varint) ? fields.get_uint64() : 0;
 }
 
-// Collects the rings from dskit's key-value pairs. Its functions throw protozero::exception for
-// malformed protobuf.
+// Collects the hash rings from dskit's key-value pairs. Its functions throw protozero::exception
+// for malformed protobuf.
 class RingReader {
 public:
     explicit RingReader(bool with_shares) : with_shares_(with_shares) {}

@@ -1,4 +1,4 @@
-// Route: how the nodes of a cluster are reached.
+// Route: says how to reach the nodes of a cluster: with which framing, and whether with TLS.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// Snappy's block format, which has no framing.
+// Decompresses data in Snappy's block format, the variant without stream framing.
 #pragma once
 
 #include "memberlist/bytes.hpp"

@@ -32,7 +32,8 @@ public:
     static const TlsContexts& of(const Tls& tls) { return static_cast<const TlsContexts&>(tls); }
     // Has no certificate and trusts any. Only for finding out what a port speaks.
     static Result<std::shared_ptr<Tls>> trusting_anybody();
-    // For a client of HTTPS; see TlsFiles.
+    // Creates the contexts for a client of HTTPS. `options.ca_file` may be a folder, or empty for
+    // the system's CAs.
     static Result<std::shared_ptr<TlsContexts>> for_web(TlsOptions options, bool verifies_servers);
 
     Result<void> reload() override;

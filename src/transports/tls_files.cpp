@@ -43,7 +43,8 @@ Result<std::string> read_pem(const std::string& path, Pipes pipes) {
     return decode_text(std::move(*bytes));
 }
 
-// As in Consul, subfolders count, and links to folders are not followed.
+// Reads the PEM files in a folder. As in Consul, subfolders count, and links to folders are not
+// followed.
 Result<std::string> read_pem_folder(const std::string& path) {
     constexpr std::size_t entries_max = 10'000;
     constexpr int depth_max = 16;
@@ -72,7 +73,7 @@ std::unique_ptr<BIO, decltype(&BIO_free)> bio_of(std::string_view text) {
 // A passphrase callback that gives none. Without it, OpenSSL would ask on the terminal.
 int no_passphrase(char*, int, int, void*) { return 0; }
 
-// As in Go, a damaged block is skipped.
+// Parses the certificates in a PEM text. As in Go, a damaged PEM block is skipped.
 std::vector<Certificate> certificates_in(std::string_view text, TlsCredentials& credentials) {
     std::vector<Certificate> all;
     while (!text.empty()) {
@@ -155,7 +156,8 @@ int choose_tickets(SSL* connection, int* /*alert*/, void* /*argument*/) {
     return SSL_set_num_tickets(connection, tickets) == 1 ? SSL_CLIENT_HELLO_SUCCESS : SSL_CLIENT_HELLO_ERROR;
 }
 
-// A ticket only names a session in this context's cache. So none outlives a reload of the files.
+// Turns on TLS session resumption. A ticket only names a session in this context's cache, so no
+// session outlives a reload of the certificate files.
 bool cache_sessions(SSL_CTX* context) {
     constexpr unsigned char purpose = 1;
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_SERVER);
@@ -169,7 +171,7 @@ bool cache_sessions(SSL_CTX* context) {
     return SSL_CTX_set_session_id_context(context, &purpose, 1) == 1;
 }
 
-// As in Go, an authority is trusted even if it is not a root.
+// Creates an OpenSSL context. As in Go, a configured CA is trusted even if it is not a root.
 Result<Context> new_context() {
     Context context(SSL_CTX_new(TLS_method()), FreeUnlessEnded<SSL_CTX_free>());
     if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1 ||

@@ -1,4 +1,4 @@
-// TlsFiles: the PEM files of TlsOptions, and the contexts of OpenSSL that are made of them.
+// TlsFiles: reads the PEM files that TlsOptions names, and builds OpenSSL's contexts from them.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -37,7 +37,8 @@ public:
     TlsFiles(const TlsFiles&) = delete;
     TlsFiles& operator=(const TlsFiles&) = delete;
 
-    // Reads all files, but a pipe only once. Returns whether they differ from what load() last saw.
+    // Reads all files; one that is a Unix pipe is read only the first time. Returns whether the
+    // files differ from what load() last saw.
     Result<bool> read();
     // Makes credentials of the files that were read. With `is_renewal`, a new flaw is an error. If
     // `of_peers` is not null, a change of the CA that would cut us off from peers with those

@@ -67,14 +67,16 @@ TlsStream::Step TlsStream::take_step(Call call) {
 std::error_code TlsStream::failure_of(int kind) const {
     if (kind == SSL_ERROR_NONE || kind == SSL_ERROR_WANT_READ) return {};
     if (kind == SSL_ERROR_ZERO_RETURN) return Errc::stream_closed;
-    // A step that is under way when OpenSSL's cleanup at exit begins can fail anywhere.
+    // An OpenSSL call that is under way when OpenSSL's cleanup at exit begins can fail anywhere, so
+    // report the cleanup as the cause.
     if (!TlsUse()) return tls_has_ended();
     const unsigned long cause = ERR_get_error();
     if (cause == 0) return Errc::stream_closed;
     return tls_failure(*connection_, cause);
 }
 
-// A step that fails may have an alert for the peer, so its output is sent first.
+// Repeats the OpenSSL call until it is done, and moves bytes to and from the socket in between. A
+// call that fails may have a TLS alert for the peer, so its output is sent first.
 template <class Call>
 asio::awaitable<std::error_code> TlsStream::complete(Call call) {
     for (bool is_first = true;; is_first = false) {
@@ -96,7 +98,8 @@ asio::awaitable<void> TlsStream::await_other_call() {
     co_await turn_.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
 }
 
-// A write needs input, too, if a read has met one half of a late handshake message.
+// Reads bytes from the socket for OpenSSL. Even a TLS write can need them, if an earlier read has
+// received only half of a late handshake message.
 asio::awaitable<std::error_code> TlsStream::receive_input() {
     std::error_code error;
     if (is_receiving_) {
@@ -116,7 +119,8 @@ asio::awaitable<std::error_code> TlsStream::receive_input() {
     co_return error;
 }
 
-// A read can have output, too, and records must leave in the order in which they were made.
+// Writes OpenSSL's output to the socket, one write at a time: a TLS read can produce output, too,
+// and records must leave in the order in which they were made.
 asio::awaitable<std::error_code> TlsStream::send_output() {
     while (!sending_.empty()) co_await await_other_call();
     if (send_error_ || output_.empty()) co_return send_error_;

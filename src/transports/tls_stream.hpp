@@ -1,4 +1,4 @@
-// TlsStream: TLS on a connected socket.
+// TlsStream: runs TLS over a connected socket.
 //
 // Asio's ssl::stream calls OpenSSL from handlers of its own, which no TlsUse can cover. This class
 // lets OpenSSL work only on memory, in steps that never wait, and moves the bytes itself.

@@ -18,10 +18,11 @@ constinit ExitGate tls_gate;
 // would.
 bool is_libcrypto_alive() { return OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CRYPTO_STRINGS, nullptr) == 1; }
 
-// Closes the gate before OpenSSL cleans up. An executable uses OPENSSL_atexit(), whose handlers run
-// when the cleanup begins, so that TLS works as long as possible. But OpenSSL would call such a
-// handler even after a plugin was unloaded. A library therefore uses an ordinary exit handler,
-// which runs earlier than OpenSSL's because it is registered later.
+// Registers a handler that closes `tls_gate`, and so refuses further uses of TLS, before OpenSSL
+// cleans up. An executable uses OPENSSL_atexit(), whose handlers run when the cleanup begins, so
+// that TLS works as long as possible. But OpenSSL would call such a handler even after a plugin was
+// unloaded. A library therefore uses an ordinary exit handler, which runs earlier than OpenSSL's
+// because it is registered later.
 bool watch_cleanup() {
     static std::atomic<bool> is_watched = false;
     if (is_watched || is_watched.exchange(true)) return true;

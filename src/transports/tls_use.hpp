@@ -1,4 +1,5 @@
-// TlsUse: a short use of OpenSSL for TLS. Each call that needs OpenSSL's shared state has one.
+// TlsUse: a guard that keeps OpenSSL from being cleaned up while we use it for TLS. Each call that
+// needs OpenSSL's shared state holds one.
 //
 // exit() lets OpenSSL free that state while our threads still run, and before it destroys older
 // globals. TLS cannot work without it. So a TlsUse converts to false from the start of that
