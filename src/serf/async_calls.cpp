@@ -84,7 +84,7 @@ void SerfCalls::query(Memberlist& list, serf::Serf node, const Question& questio
     const auto running = RunningSerf::of(node).shared_from_this();
     const auto replies = std::make_shared<serf::CollectedReplies>(question.enough);
     const auto wait = std::make_shared<Wait>(list, id);
-    // Zero until the query starts.
+    // The id of the query; zero until the query starts.
     const auto query = std::make_shared<std::atomic<serf::QueryId>>();
     wait->begin(no_timeout, [running, replies, query, done = std::move(done)](const Error& outcome) mutable {
         done.call_with_detail(outcome, replies->take());

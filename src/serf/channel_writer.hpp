@@ -1,4 +1,5 @@
-// The node's end of an EventChannel.
+// The classes through which a node writes its events to an EventChannel, from which the application
+// reads them.
 #pragma once
 
 #include <atomic>

@@ -24,7 +24,7 @@ Result<void> check_untouched(const ::memberlist::Config& node) {
 
 std::size_t less(std::size_t bytes, std::size_t taken) { return bytes > taken ? bytes - taken : 0; }
 
-// Bytes of a gossip packet to leave for memberlist; see BroadcastQueueLimits.
+// The bytes of a gossip packet that Serf's messages must leave free for memberlist.
 constexpr std::size_t packet_overhead = 100;
 std::size_t gossip_bytes_max(const ::memberlist::Config& node) {
     return less(node.udp_buffer_size, packet_overhead + node.label.size());

@@ -1,4 +1,4 @@
-// From the application's settings to those of Serf's core.
+// Derives the settings of Serf's core from the application's settings.
 #pragma once
 
 #include "base/rng.hpp"

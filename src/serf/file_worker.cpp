@@ -70,13 +70,13 @@ void FileWorker::collect() {
     while (report_next()) {
     }
     host_->resume();
-    // Only this thread adds and removes jobs.
+    // No lock is needed here, because only this thread adds and removes jobs.
     if (jobs_.empty() && std::exchange(pace_, Pace::prompt) == Pace::stalled)
         host_->log.info("the disk has caught up");
 }
 
-// While the worker is behind, starts the timer that detects a stall. The timer also makes up for a
-// wake() that was lost to a fork or a lack of memory.
+// Starts the timer that detects a stalled disk, if a write is taking longer than the node has
+// waited for it. The timer also makes up for a wake() that was lost to a fork or a lack of memory.
 void FileWorker::watch() try {
     if (pace_ == Pace::prompt || reported_at_timer_) return;
     reported_at_timer_ = reported_;

@@ -64,8 +64,8 @@ public:
 private:
     enum class Pace : std::uint8_t {
         prompt,   ///< No job is open.
-        behind,   ///< A job has outlasted the node's wait.
-        stalled,  ///< A job has outlasted the timer, and the log has said so.
+        behind,   ///< A job was not finished when the node stopped waiting for it.
+        stalled,  ///< A job has taken longer than `stall_time`, and this was logged.
     };
     struct OpenJob {
         Job job;

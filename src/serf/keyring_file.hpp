@@ -1,4 +1,5 @@
-// Config::keyring_file: which keys a node starts with, and how they are saved.
+// Reads and writes the file Config::keyring_file, which holds the encryption keys that a node
+// starts with.
 #pragma once
 
 #include <string>

@@ -1,5 +1,6 @@
-// KeyringWriter: saves a node's keys through its FileWorker, and confirms each change once the file
-// has it. Changes that come during a write share the next one. For the node's thread only.
+// KeyringWriter: saves a node's encryption keys through its FileWorker, and confirms each change of
+// the keys once it is in the file. Changes that come during a write are saved together by the next
+// write. For the node's thread only.
 #pragma once
 
 #include <functional>
@@ -40,7 +41,7 @@ public:
         resume();
     }
 
-    // Starts the next write, unless one is open.
+    // Starts the next write, unless a write is in progress.
     void resume() try {
         if (!writing_.empty() || waiting_.empty()) return;
         writing_.swap(waiting_);

@@ -1,4 +1,5 @@
-// PendingCalls: the application's leaves and queries that wait for Serf's core.
+// PendingCalls: holds the completion handlers of the application's leaves and queries until Serf's
+// core has finished them.
 //
 // Not thread-safe. Only abort() calls or destroys a handler. The other functions hand handlers out,
 // so the owner can call them after releasing its lock.

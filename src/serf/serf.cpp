@@ -264,7 +264,7 @@ void Serf::start_set_tags(Tags tags, Completion<> done) {
 }
 void Serf::shutdown() { impl_->running->shutdown(); }
 
-// --- looking -------------------------------------------------------------------------------------
+// --- reading the state ---------------------------------------------------------------------------
 
 std::optional<std::string_view> MemberView::tag(std::string_view tag_name) const {
     return find_tag(metadata_, tag_name);

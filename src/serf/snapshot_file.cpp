@@ -42,7 +42,7 @@ Result<std::string> SnapshotFile::read() const {
 }
 
 Result<void> SnapshotFile::append(std::string_view text) {
-    // Somebody may have emptied the file to make room.
+    // Read the file's size again, because somebody may have emptied the file to free disk space.
     if (const auto status = file_.status()) bytes_ = static_cast<std::size_t>(status->bytes);
     if (!file_.append(text)) {
         Error error = system_error("write");

@@ -103,7 +103,8 @@ std::string explain_misspelling(const CLI::App& app, std::span<const char* const
         return "there is no option " + (is_near ? '-' + name : without_value(first) + "...") +
                "; did you mean --" + closest.word + '?';
     }
-    // Unless the word stands where a command belongs, it may be a part of a secret.
+    // If the command line deals with secrets, an unexpected word may be a part of one. The word is
+    // then repeated in the error only if it stands where a command belongs.
     const bool is_in_place_of_command = depth < arguments.size() && first == arguments[depth];
     if (first.starts_with('-') || (!is_in_place_of_command && is_about_secrets(arguments))) return {};
     std::vector<std::string> names;

@@ -9,7 +9,7 @@
 
 namespace memberlist::tools {
 
-// Subcommands inherit both.
+// Subcommands inherit the parsing behavior and the layout of the help from this parser.
 class Parser final : public CLI::App {
 public:
     Parser(std::string description, std::string name) : App(std::move(description), std::move(name)) {

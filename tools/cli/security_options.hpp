@@ -1,4 +1,5 @@
-// The options for the keys and the label of a cluster that a program does not join.
+// Adds the options that give a tool the encryption keys and the label of a cluster, so that the
+// tool can read and write the cluster's messages without joining it.
 #pragma once
 
 #include "cli/command_line.hpp"

@@ -47,7 +47,7 @@ Result<std::unique_ptr<CaptureReader>> read_capture(StdioStream file) {
             text == "unknown file format" ? "; must be pcap or pcapng, plain or gzipped" : "";
         return Error(Errc::invalid_argument, text + hint);
     }
-    std::ignore = file.release();  // libpcap closes it
+    std::ignore = file.release();  // libpcap closes the file
     return std::unique_ptr<CaptureReader>(std::make_unique<LibpcapReader>(std::move(capture)));
 }
 

@@ -1,5 +1,6 @@
-// CaptureTraffic turns the frames of a capture into the arrivals of one port. It joins fragments,
-// opens tunnels, assembles streams, and counts what it skips. No I/O; not thread-safe.
+// CaptureTraffic extracts the datagrams and stream messages of one port from the frames of a packet
+// capture. It joins IP fragments, opens tunnels, assembles TCP streams, and counts what it skips.
+// No I/O; not thread-safe.
 #pragma once
 
 #include <deque>

@@ -1,4 +1,5 @@
-// CaptureWriter writes arrivals to a pcap file as raw IP frames with synthetic headers.
+// CaptureWriter writes received datagrams and stream messages to a pcap file, as raw IP frames with
+// synthetic headers.
 //
 // A stream becomes one connection with only the arriving direction: SYN, the bytes in segments,
 // FIN.

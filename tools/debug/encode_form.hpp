@@ -16,7 +16,8 @@
 
 namespace memberlist::tools {
 
-// Parses the text of one field. `kept` owns the bytes that views point to.
+// Each overload of set() parses `text` into one field of a message. If the field is a view, `kept`
+// owns the bytes that it points to.
 struct TextFields {
     static Result<void> set(std::string_view key, std::string_view text, bool& field,
                             std::deque<Bytes>& kept);

@@ -1,4 +1,5 @@
-// Envelope: the layers around an encoded message.
+// Envelope: says how to wrap an encoded message for sending: with which label, encryption, checksum
+// and compression.
 #pragma once
 
 #include "frame/stream_writer.hpp"

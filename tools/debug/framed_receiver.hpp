@@ -1,7 +1,9 @@
-// FramedReceiver: a Receiver for dskit's and Alertmanager's transports.
+// FramedReceiver: listens for nodes that use the TCP transport of dskit or Alertmanager, and passes
+// each packet and stream message that they send to a callback.
 //
-// Each packet and each stream is one arrival over TCP, in its frame and without TLS. The frame of a
-// packet names the sender's real IP address. Single-threaded, like Receiver.
+// The callback gets the bytes after TLS decryption, with the transport's own header in front. In
+// the header of a packet, the sender's address is replaced by its real IP address. Single-threaded,
+// like Receiver, which does the same for memberlist's usual transport.
 #pragma once
 
 #include <asio/io_context.hpp>

@@ -122,7 +122,8 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
         advice = "that is a limit of this tool, which reads states of up to 256 MiB";
     if (advice.empty() && !is_answered && (is_connected || route.tls) && may_be_other_transport(why.code))
         advice = other_transport(addresses, config, route, options.timeout);
-    // The key and the label matter only once we are connected.
+    // Suggest checking the key and the label only if we got a connection, because they cannot make
+    // connecting fail.
     if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code))
         advice = "check --keys-file or --encrypt, and --label and --transport";
     if (const std::string port = port_advice(addresses.front().port); !port.empty() && !is_answered)

@@ -1,4 +1,4 @@
-// The hash rings of a dskit node: as tables for people, and as JSON.
+// Formats the hash rings that a node of Grafana's dskit gossips: as tables for people, and as JSON.
 #pragma once
 
 #include <string>

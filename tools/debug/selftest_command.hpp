@@ -10,8 +10,8 @@ namespace memberlist::tools {
 
 using Enclose = std::function<Result<Bytes>(BytesView message, const Envelope& envelope)>;
 
-// Prints the table for messages wrapped by `enclosing`. Fails if a message does not come back
-// unchanged.
+// Wraps each kind of message in each way with `enclosing`, decodes it again, and prints a table of
+// the results. Fails if a message does not come back unchanged.
 ExitCode selftest(const Enclose& enclosing);
 
 // Adds the subcommand. It runs during parsing and sets `exit_code`, which must outlive `app`.

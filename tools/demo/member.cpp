@@ -148,7 +148,7 @@ void print_event(Memberlist& node, const Event& event) {
     const auto about = [](const Node& member) {
         return field("node", member.name) + field("address", member.address.to_string());
     };
-    // Inside this callback, the count already includes the event.
+    // Inside this callback, member_count() already reflects the event that is being reported.
     const std::string members = ",\"members\":" + std::to_string(node.member_count());
 
     if (const auto* joined = std::get_if<NodeJoined>(&event)) {

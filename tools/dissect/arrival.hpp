@@ -1,4 +1,5 @@
-// One arrival on the network: a datagram, or a message that one side of a stream sent.
+// Arrival: one piece of received or captured traffic, with its addresses and time. It is either a
+// datagram, or a message that one side of a stream sent.
 #pragma once
 
 #include <chrono>

@@ -40,8 +40,9 @@ const char* reason_for(Missing missing) {
     }
 }
 
-// Replaces all problems in the tree by one that says that the arrival was cut. Missing bytes are
-// not the sender's fault, and the part that could be read may be incomplete.
+// For a message that was captured only in part: replaces all problems in its tree by one that says
+// that bytes are missing. Missing bytes are not the sender's fault, and the part that could be read
+// may be incomplete.
 void mark_as_cut(const Arrival& arrival, Layer& tree) {
     const bool lacks_beginning = arrival.missing == Missing::beginning;
     if (lacks_beginning) tree.inner.clear();

@@ -1,4 +1,5 @@
-// ArrivalPrinter decodes arrivals, prints each one to standard output at once, and counts them.
+// ArrivalPrinter decodes received datagrams and stream messages, prints each one to standard output
+// at once, and counts them.
 #pragma once
 
 #include <cstdint>

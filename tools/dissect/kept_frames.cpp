@@ -9,10 +9,11 @@ namespace memberlist::tools {
 
 namespace {
 
-// Decodes a batch in the extended or the basic dialect. A real receiver tells them apart by
-// comparing the returned token with the one it sent. This tool lacks that token, so it tries both.
+// Decodes a batch of topic messages in either version ("dialect") of the protocol, extended or
+// basic. A batch begins with a token that its receiver has sent earlier, and a real receiver tells
+// the version by comparing the two. This tool lacks the original token, so it tries both versions.
 // A basic record is never mistaken for an extended one, because the magic bytes of its envelope
-// would be read as a time, and are not a valid one.
+// would be read as a time, and are not a valid time.
 std::optional<messaging::Batch> batch_of_any_dialect(BytesView frame) {
     if (frame.size() < sizeof(std::uint64_t)) return std::nullopt;
     const std::uint64_t returned = wire::read_u64(frame);
@@ -49,8 +50,9 @@ bool is_piece(const messaging::Record& record) { return record.bytes_before + re
 }  // namespace
 
 std::optional<Content> KeptFrames::read(BytesView frame, StreamPosition position, TreeBudget& budget) {
-    // Two signs identify a frame at any position in the stream: the magic bytes of an envelope in a
-    // record of a batch, and a greeting whose boot id is marked as the extended dialect.
+    // Frames have no type byte, but two kinds can be recognized anywhere in the stream: a batch, by
+    // the magic bytes with which a topic message in it begins, and a greeting whose boot id has the
+    // mark of the protocol's extended version.
     const auto batch = batch_of_any_dialect(frame);
     if (batch && std::ranges::any_of(batch->records, has_envelope)) return batch_content(*batch, budget);
     if (const auto greeting = messaging::decode_greeting(frame)) {

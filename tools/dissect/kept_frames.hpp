@@ -1,5 +1,6 @@
-// KeptFrames reads the frames of kept connections as content (docs/internals/topics.md), and joins
-// the messages that travel in pieces.
+// KeptFrames decodes the traffic of "kept" connections, which nodes keep open to send many topic
+// messages (docs/internals/topics.md). Each frame on such a connection is a greeting, a batch of
+// messages or a confirmation. Messages that were split into pieces are joined again.
 //
 // A frame has no type byte, and a capture may lack the frames before it, so its kind is inferred
 // from its form and its position in the stream. Unfinished messages are forgotten if they exceed
@@ -21,7 +22,7 @@ public:
     static constexpr std::size_t messages_max = 1'024;
 
     // Decodes `frame`, the payload of a user message on a stream. Returns nothing if the payload is
-    // not a frame of a kept connection.
+    // not a greeting, a batch of topic messages or a confirmation.
     std::optional<Content> read(BytesView frame, StreamPosition position, TreeBudget& budget);
 
 private:
@@ -33,7 +34,8 @@ private:
     Content batch_content(const messaging::Batch& batch, TreeBudget& budget);
     std::optional<Content> message_in(const messaging::Record& record, std::uint64_t channel,
                                       TreeBudget& budget);
-    // Returns the envelope if this piece completes it.
+    // Adds one piece of a split message. Returns the whole encoded message if this piece completes
+    // it.
     std::optional<Bytes> join(const messaging::Record& piece, std::uint64_t channel);
 
     // The unfinished message of each channel. A channel has at most one at a time.

@@ -16,7 +16,8 @@ class FieldTrace;
 // Decodes one packet or one stream.
 class MessageTree {
 public:
-    // `limits` and `frames` must outlive this object. Without `frames`, no content is decoded.
+    // `limits` and `frames` must outlive this object. If `frames` is null, the payloads of the
+    // application (Layer::content) are not decoded.
     MessageTree(const wire::Limits& limits, KeptFrames* frames,
                 StreamPosition position = StreamPosition::opening)
         : limits_(limits), budget_(limits), frames_(frames), position_(position) {}

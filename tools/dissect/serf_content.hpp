@@ -1,4 +1,5 @@
-// Serf's messages, state and tags as content, read by the decoders of src/serf/core.
+// Decodes Serf's messages, push/pull state and tags into a Content (layer.hpp) for display, using
+// the decoders of src/serf/core.
 //
 // Nothing in Serf's bytes marks them as Serf's. A message counts as Serf's if it has exactly the
 // fields of its type, and as a guess if it has some of them. For other bytes, these functions

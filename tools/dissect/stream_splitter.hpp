@@ -1,10 +1,10 @@
 // StreamSplitter cuts what one side of a connection sends into its messages. It needs no keys.
 //
 // Most streams have one message, and nodes ignore any bytes after it. So the first message is held,
-// together with such bytes, until flush(), unless a second message begins. The connection is then a
-// kept one, and each message is ready as soon as it is complete. After a gap, reading resumes with
-// the first segment that begins like a message. That works because the two sides take turns, so
-// each message begins at the start of a segment.
+// together with such bytes, until flush(), unless a second message begins. The connection then
+// counts as "kept" (open for many messages), and each message is ready as soon as it is complete.
+// After a gap, reading resumes with the first segment that begins like a message. That works
+// because the two sides take turns, so each message begins at the start of a segment.
 //
 // Holds at most one message of wire::Limits::stream_message_bytes. Call next() after
 // each input until it returns nothing. Not thread-safe.
@@ -30,7 +30,7 @@ public:
     void on_kept() { is_kept_ = true; }
 
     std::optional<Arrival> next();
-    // Returns whatever is held as one arrival.
+    // Returns all buffered bytes as one message, even if it is incomplete.
     std::optional<Arrival> flush();
 
     bool is_kept() const { return is_kept_; }

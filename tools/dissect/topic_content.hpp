@@ -1,5 +1,6 @@
-// Our messages on topics, requests and tables as content, read by the decoders of src/messaging and
-// src/tables. docs/internals/topics.md and tables.md have the formats.
+// Decodes this library's messages for topics, requests and tables into a Content (layer.hpp) for
+// display, using the decoders of src/messaging and src/tables. docs/internals/topics.md and
+// tables.md have the formats.
 #pragma once
 
 #include "dissect/layer.hpp"
@@ -7,10 +8,10 @@
 
 namespace memberlist::tools {
 
-// Returns nothing if `message` does not begin like an envelope.
+// Decodes a topic message. Returns nothing if `message` does not begin with the magic bytes of one.
 std::optional<Content> topic_content(BytesView message, TreeBudget& budget);
-// Like topic_content(), for the first piece of a message, of which only the envelope's head can be
-// read.
+// Like topic_content(), for the first piece of a message that was split. Only the message's header
+// can be read from such a piece.
 std::optional<Content> topic_head_content(BytesView piece);
 
 // Returns "accepted", "no-handler" and so on, or "unknown".

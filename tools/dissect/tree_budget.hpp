@@ -1,5 +1,5 @@
-// Limits the size of a tree, so that the input does not determine the memory that decoding it
-// takes.
+// TreeBudget limits the size of the tree into which a packet or stream is decoded, so that the
+// input does not determine how much memory decoding takes.
 #pragma once
 
 #include <cstddef>
@@ -19,11 +19,15 @@ struct TreeBudget {
         return true;
     }
 
-    std::size_t messages;           ///< Per packet, including compounds and their parts.
-    std::size_t expansion_bytes;    ///< Per packet, for all compressions together.
-    std::size_t members = 16'384;   ///< Per push/pull.
-    std::size_t fields = 131'072;   ///< Per tree; further fields are read but not shown.
-    std::size_t contents = 65'536;  ///< Per tree: tags, entries of tables and the like.
+    /// Messages left per packet, including compounds and their parts.
+    std::size_t messages;
+    /// Decompressed bytes left per packet, for all its compressions together.
+    std::size_t expansion_bytes;
+    std::size_t members = 16'384;  ///< Members left per push/pull.
+    /// Fields left per tree; further fields are read but not shown.
+    std::size_t fields = 131'072;
+    /// Parts of payloads left per tree: tags, entries of tables and the like.
+    std::size_t contents = 65'536;
 };
 
 }  // namespace memberlist::tools

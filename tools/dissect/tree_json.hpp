@@ -1,4 +1,4 @@
-// Trees as JSON.
+// Converts the tree of a decoded packet or stream to JSON, in this form:
 //
 //   LAYER    {"kind", "offset", "length", "fields": {NAME: VALUE}, "unfolds": {"as", "bytes"},
 //             "layers": [LAYER], "problem": {"offset", "code", "message"}, "content": CONTENT}

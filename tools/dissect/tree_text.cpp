@@ -52,7 +52,7 @@ std::string versions_text(const ProtocolVersions& v) {
            range(v.delegate_min, v.delegate_max, v.delegate);
 }
 
-// Shows whether an IPv4 address was sent with 16 bytes.
+// Formats an IP address. An IPv4 address that was sent with 16 bytes gets the prefix "::ffff:".
 std::string address_text(const IpAddress& ip) {
     return (ip.is_v4() && ip.wire_bytes().size() == 16 ? "::ffff:" : "") + ip.to_string();
 }

@@ -1,4 +1,5 @@
-// Trees as text. Data from the network is quoted or in hexadecimal, never raw.
+// Formats the tree of a decoded packet or stream as text. Data from the network is quoted or in
+// hexadecimal, never raw.
 #pragma once
 
 #include <string>

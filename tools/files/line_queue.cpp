@@ -19,8 +19,8 @@ using SteadyTime = std::chrono::steady_clock::time_point;
 // If a write takes longer than this, its reader counts as stalled.
 constexpr std::chrono::seconds stalled_after{1};
 
-// One entry of the queue: either finished text, or a function that makes the text when its turn
-// comes.
+// One entry of the queue: either finished text, or a function that makes the text just before it is
+// written.
 struct Order {
     std::string text;
     LineQueue::MakeLines make;  // null: `text` is complete

@@ -30,7 +30,8 @@ struct Examination {
 // that the node should have, or empty.
 Examination examine(const Contact& contact, std::string_view name);
 
-// Tries each remedy that applies with one ping over TCP.
+// Looks for a change to our settings (a Remedy) that makes the node answer. Tries each change that
+// applies with one ping over TCP.
 Remedy find_remedy(const Contact& contact);
 
 }  // namespace memberlist::tools

@@ -32,7 +32,7 @@ std::string in_lower_case(std::string_view text);
 // The end of an error about a value: `, not "text"`, or nothing if the text is long.
 std::string but_not(std::string_view text);
 
-// Whether `text` could be a key in base64. No message repeats such a text.
+// Whether `text` could be an encryption key in base64. Error messages never quote such a text.
 bool has_form_of_key(std::string_view text);
 
 }  // namespace memberlist::tools

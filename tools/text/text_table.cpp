@@ -54,7 +54,8 @@ std::size_t characters(std::string_view text) {
 std::string readable_text(std::string_view text, std::size_t limit, TextForm form) {
     if (text.size() > limit || render_text(text, limit, TextForm::utf8) != text)
         return render_text(text, limit, form);
-    // `text` with an "x" for each visible non-ASCII character. It shows whether quotes are needed.
+    // `masked` is `text` with an "x" for each visible non-ASCII character. If render_text() leaves
+    // `masked` unchanged, `text` needs no quotes.
     std::string masked;
     std::string escaped;
     Character next;

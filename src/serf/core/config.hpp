@@ -20,7 +20,7 @@ struct CoreConfig : Config {
     std::string name;
     std::shared_ptr<Keyring> keyring;  // null: no encryption
     std::shared_ptr<Clock> clock;      // only its time_of_day() is used; null: the system's
-    // Whether the shell saves the keys after each change (SaveKeys).
+    // Whether the encryption keys are saved after each change (the output SaveKeys).
     bool saves_keys = false;
     HashKey hash_key;  // the secret key with which user events are hashed
     LogLevel log_level = LogLevel::info;
@@ -36,7 +36,7 @@ struct CoreConfig : Config {
 
     bool keeps_snapshot = false;
     bool has_metrics = false;
-    // How often the queues are measured, if there are metrics. Zero: never.
+    // How often the lengths of the gossip queues are reported, if there are metrics. Zero: never.
     Duration queue_check_interval = std::chrono::seconds(30);
 };
 

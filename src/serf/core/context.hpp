@@ -1,4 +1,5 @@
-// Context: what the parts of Serf's core share.
+// Context: the state that all parts of Serf's core share, such as the settings, the member table
+// and the Lamport clocks.
 #pragma once
 
 #include <cstddef>

@@ -53,7 +53,7 @@ double median(RoundTrips samples) {
 
 }  // namespace
 
-// The adjustments may be negative, but a distance cannot.
+// Adds the `adjustment` of both coordinates, unless that would make the distance negative.
 Duration Coordinate::distance_to(const Coordinate& other) const {
     const double raw = raw_distance(*this, other);
     const double adjusted = raw + adjustment + other.adjustment;

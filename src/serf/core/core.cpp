@@ -162,7 +162,8 @@ void Core::send_directly(TimePoint now, const OwnQueries::Asked& asked,
     }
 }
 
-// Our own node handles the query too, because it may be among the members that are asked.
+// Gossips a query of ours. Our own node handles the query too, because it may be among the members
+// that are asked.
 void Core::gossip(TimePoint now, const OwnQueries::Asked& asked) {
     handle(now, asked.message, context_.self().member.address);
     context_.broadcasts.queue_query(asked.message);

@@ -45,8 +45,9 @@ public:
     void on_joined(TimePoint now, const Node& node) { membership_.on_joined(now, node); }
     void on_updated(TimePoint now, const Node& node) { membership_.on_updated(now, node); }
     void on_gone(TimePoint now, const Node& node) {
-        // If a push/pull has told memberlist of this leave, its Serf state has the leave intent.
-        // Merge that state first: without the intent, the member would count as failed.
+        // If memberlist has learned of this leave from a push/pull, Serf's part of that push/pull
+        // has the leave intent. Merge that part first: without the intent, the member would count
+        // as failed.
         if (node.state == NodeState::left) exchange_.begin_early(now);
         membership_.on_gone(now, node);
     }
@@ -109,7 +110,7 @@ public:
     // Queues an event for the application, behind the events that are already in the outputs.
     void deliver(Event event) { context_.outputs.push_back(Deliver{std::move(event)}); }
 
-    // --- looking ---
+    // --- reading the state ---
     bool is_leaving() const { return membership_.is_leaving(); }
     bool is_leave_running() const { return leave_.is_running(); }
     const Context& context() const { return context_; }

@@ -17,14 +17,16 @@
 
 namespace memberlist::serf {
 
-// What a push/pull does with the events before the peer's clock.
+// Whether to report the user events that are older than the peer's event clock in a push/pull.
 enum class OldEvents : std::uint8_t { report, skip, skip_during_seed_join };
 
 class EventCutoff {
 public:
     void skip_before(LamportTime time) { settled_ = std::max(settled_, time); }
 
-    // Joins overlap if their states arrive within a second of the first.
+    // Skips the user events before `peer_clock`, the event clock of a peer that we have joined.
+    // Joins whose states arrive within a second of the first state count as simultaneous, and both
+    // the lowest and the highest of their clocks are kept.
     void skip_during_seed_join(TimePoint now, LamportTime peer_clock) {
         if (!overlap_ || now >= overlap_->end) {
             settled_ = for_history();

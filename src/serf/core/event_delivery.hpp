@@ -54,7 +54,8 @@ private:
     void report_user_events();
     void report(std::vector<UserEvent>& events);
     void report_collected_before(const std::string& name, LamportTime time);
-    // While a collection is open or has events that are due, exactly one task flushes it.
+    // Notes that an event was added to `events`, and schedules the task `flush` if necessary.
+    // Exactly one such task is scheduled for as long as `events` has anything to report.
     template <class Events, class Flush>
     void note(TimePoint now, Collection<Events>& events, Flush flush);
     template <class Events, class Flush>

@@ -19,7 +19,7 @@ class FieldScan {
 public:
     static constexpr std::size_t names_max = 6;
 
-    // Both arguments outlive this object.
+    // `names` are the names of the fields to find in `input`. Both outlive this object.
     FieldScan(std::span<const std::string_view> names, BytesView input);
 
     // Reads up to `values` values, and subtracts the number that it has read from `values`. Returns

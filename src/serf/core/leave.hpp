@@ -1,7 +1,7 @@
-// Leave: the steps in which this node leaves its cluster (Go: serf.go Leave).
+// Leave: runs the steps in which this node leaves its cluster (Go: serf.go Leave).
 //
-// Serf's intent comes before memberlist's leave, because a member that hears only of the latter
-// believes that we failed. Not thread-safe.
+// Serf announces the leave in a message of its own (the leave intent) before memberlist leaves,
+// because a member that hears only of memberlist's leave believes that we failed. Not thread-safe.
 #pragma once
 
 #include "serf/core/membership.hpp"
@@ -19,7 +19,7 @@ public:
     }
 
     // Starts to leave, unless a leave is running. One LeaveOver output follows, however often this
-    // is called until then. `is_silent`: see Membership::leave().
+    // is called until then. If `is_silent`, the other members are not told.
     void start(TimePoint now, bool is_silent) {
         if (is_running()) return;
         intent_ = membership_.leave(now, is_silent);

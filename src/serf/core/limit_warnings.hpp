@@ -54,7 +54,7 @@ private:
 
     const CoreConfig& config_;
     Outputs& outputs_;
-    // For each limit that was logged lately, the number of cases since its last log line.
+    // For each limit that was logged lately, how often it was reached since its last log line.
     std::map<Limit, std::uint64_t> withheld_;
     TimePoint due_{};
 };

@@ -1,4 +1,5 @@
-// Matcher: regular expressions, which Serf's core leaves to its shell.
+// Matcher: the interface through which Serf's core matches regular expressions. Re2Matcher
+// implements it.
 #pragma once
 
 #include <cstdint>

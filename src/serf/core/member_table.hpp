@@ -121,7 +121,7 @@ public:
     // The members that left or failed, with the time at which they did, the earliest first.
     const std::set<std::pair<TimePoint, std::string>>& gone() const { return gone_; }
     std::size_t gone_name_bytes() const { return gone_name_bytes_; }
-    // Grows whenever a Consul server among the members changes; see count_server_changes().
+    // A counter that grows whenever a member that is a Consul server is added, changed or removed.
     std::uint64_t server_changes() const { return server_changes_; }
     std::size_t size() const { return records_.size(); }
     std::size_t count(MemberStatus status) const {

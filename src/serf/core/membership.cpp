@@ -161,7 +161,7 @@ bool Membership::leave_was_announced(TimePoint now, const LeaveIntent& intent, M
     return true;
 }
 
-// The member does not leave after all.
+// Marks a leaving member as alive again, because it does not leave after all.
 void Membership::stay(MemberRecord& record) {
     MEMBERLIST_ASSERT(record.member.status == MemberStatus::leaving);
     record.is_pruned = false;
@@ -223,7 +223,7 @@ void Membership::tell_small_cluster(const Bytes& message) {
         context_.outputs.push_back(SendMessage{record->member.name, record->member.address, message});
 }
 
-// Reports that the time for gossiping an intent is over. The shell ignores this output if the
+// Reports that the time for gossiping an intent is over. RunningSerf ignores this output if the
 // intent has already been sent.
 void Membership::end_intent(LamportTime time) { context_.outputs.push_back(IntentSent{time, false}); }
 

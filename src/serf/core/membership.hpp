@@ -1,5 +1,5 @@
-// Membership: who is in the cluster, and whether the members that are gone left or failed (Go:
-// serf.go).
+// Membership: tracks who is in the cluster, and whether the members that are gone have left or
+// failed (Go: serf.go).
 //
 // Memberlist only says who is there. Serf's members also announce that they join or leave, in
 // intents. A member that goes after such a leave has left; any other has failed. Intents are
@@ -26,7 +26,7 @@ public:
     // Memberlist suspects that `node` has failed or, if not `is_suspected`, the node has refuted
     // the suspicion.
     void on_suspected(const Node& node, bool is_suspected);
-    // The member has answered us at that address.
+    // Records that the member `name` has answered us at `address`.
     void on_answered(std::string_view name, const SocketAddress& address);
     // Whether memberlist must no longer dial a member that it has lost.
     bool has_given_up(std::string_view name) const;
@@ -45,7 +45,7 @@ public:
     // Declares that a member that failed has left. This has no lasting effect on a member that is
     // still running, because it refutes the intent.
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune);
-    // Whether leave() sends the intent to each member.
+    // Whether the cluster is so small that leave() sends our leave intent directly to each member.
     bool is_cluster_small() const { return context_.members.present() < 10; }
     bool is_leaving() const { return is_leaving_; }
     bool is_leaving_silently() const { return is_silent_; }

@@ -1,5 +1,5 @@
-// Outputs: what Serf's core asks of its shell (src/serf), in order. The shell performs them after
-// it has released its lock.
+// Outputs: the actions, such as sending or saving, that Serf's core requests instead of doing I/O
+// itself. RunningSerf performs them in order, after it has released its lock.
 #pragma once
 
 #include <string>
@@ -27,7 +27,8 @@ struct LeaveOver {
     Errc outcome = Errc::ok;
 };
 
-// Ask `claimant` whether it has our name. If so, deliver NameLost.
+// Ask `claimant`, another node that seems to use our node name, whether it really does. If so,
+// deliver the event NameLost to the application.
 struct AskClaimant {
     Member claimant;
 };
@@ -50,8 +51,8 @@ struct IntentSent {
     bool is_complete = false;  // false if the gossiping ran out of time
 };
 
-// Save the keys, and tell Core::on_keys_saved(). `time` and `query` name the query that changed
-// them.
+// Save the encryption keys, and then call Core::on_keys_saved(). `time` and `query` identify the
+// query that changed the keys.
 struct SaveKeys {
     LamportTime time = 0;
     std::uint32_t query = 0;

@@ -87,7 +87,8 @@ void OwnQueries::on_response(TimePoint now, const QueryResponse& response, const
     if (member == nullptr) return;
     Open& query = found->second;
     const bool is_ack = (response.flags & QueryResponse::is_ack) != 0;
-    // A vote asks for no acks and no relays, so an answer must come from the member's own address.
+    // The query about who owns our name asks for no acks and no relays, so an answer must come from
+    // the member's own address.
     if (query.vote && (is_ack || from != member->member.address)) return;
     auto& known = is_ack ? query.acks : query.answers;
     if (known.contains(response.from))
@@ -115,7 +116,8 @@ void OwnQueries::cancel(QueryId id) {
 }
 
 void OwnQueries::end(LamportTime time) {
-    // Reserved first, so that a lack of memory cannot lose the output that reports the end.
+    // Reserve room before removing the query, so that a failed allocation cannot lose the output
+    // that reports the query's end.
     reserve_room(context_.outputs);
     const auto query = open_.extract(time);
     if (query.empty()) return;
@@ -141,16 +143,16 @@ std::optional<OwnQueries::Asked> OwnQueries::ask_for_our_name(TimePoint now, con
     return std::move(*asked);
 }
 
-// A member that knows nobody of our name has no say, because anybody can make it forget us. In Go,
-// such a member votes against us.
+// Counts a member's answer in the vote on who owns our name. A member that knows nobody of our name
+// has no say, because anybody can make it forget us. In Go, such a member votes against us.
 void OwnQueries::count(const QueryResponse& response, Vote& vote) const {
     const auto answer = read_name_answer(response.payload.bytes, context_.self().member.address);
     if (answer && answer->is_known) vote.answers.emplace(response.from, answer->is_here);
 }
 
-// Only members that have answered our pings have a say, because anybody can invent others. If no
-// such member has voted, we keep our name. In Go, a single forged message stops a node that is
-// alone.
+// Whether we have lost the vote on who owns our name. Only members that have answered our pings
+// have a say, because anybody can invent other members. If no such member has voted, we keep our
+// name. In Go, a single forged message stops a node that is alone.
 bool OwnQueries::is_lost(const Vote& vote) const {
     std::size_t answers = 0;
     std::size_t for_us = 0;

@@ -1,5 +1,5 @@
-// OwnQueries: queries that this node asks, and their replies (Go: serf.go Query, query.go). Not
-// thread-safe.
+// OwnQueries: opens the queries that this node asks, and accepts their replies (Go: serf.go Query,
+// query.go). Not thread-safe.
 #pragma once
 
 #include <map>

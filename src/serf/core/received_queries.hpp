@@ -1,5 +1,5 @@
-// ReceivedQueries: queries of other members, and our answers (Go: serf.go handleQuery, query.go
-// respondWithMessageAndResponse). Not thread-safe.
+// ReceivedQueries: handles the queries of other members, and sends our answers (Go: serf.go
+// handleQuery, query.go respondWithMessageAndResponse). Not thread-safe.
 #pragma once
 
 #include <map>
@@ -25,11 +25,11 @@ public:
     // Sends the application's answer to a query. Errors: `timed_out`, if the query is over or was
     // answered; `message_too_large`, which leaves the query open.
     Result<void> respond(TimePoint now, LamportTime time, std::uint32_t id, BytesView payload);
-    // Call it with the result of the output SaveKeys. Answers the queries that asked for those key
-    // changes.
+    // A query that changes our encryption keys is answered only after the keys have been saved.
+    // Call this function when the saving has ended; it sends `saved` as the answer to such queries.
     void on_keys_saved(TimePoint now, const SaveKeys& change, const Result<void>& saved);
-    // Asks the shell to save the collected key changes. Also call it when the task
-    // SaveCollectedKeys is due.
+    // Requests that the keyring be saved (the output SaveKeys), if queries have changed it since
+    // the last request. Also call this function when the task SaveCollectedKeys is due.
     void save_keys();
 
     // Ignores the queries before `time`, because they date from before our restart.
@@ -70,9 +70,10 @@ private:
     std::map<Key, Open> open_;
     std::set<std::pair<TimePoint, Key>> deadlines_;  // the deadlines of the queries in `open_`
     KeyChanges collected_changes_;                   // key changes that wait for the next SaveKeys
-    // Key changes that the shell is saving, by the query that their SaveKeys names.
+    // The key changes that are being saved, indexed by the last query of each SaveKeys request.
     std::map<Key, KeyChanges> unsaved_changes_;
-    // Whether we passed recent tag filters, by tag_question().
+    // A cache of whether our tags matched the filters of recent queries. tag_question() makes its
+    // keys.
     std::map<std::string, bool> verdicts_;
     RateLimit answers_{CoreLimits::answers_per_second};
     RateLimit key_saves_{CoreLimits::key_saves_per_second};

@@ -1,5 +1,6 @@
-// RecentIntents: the last intent about each node that is not a member yet. Intents and membership
-// news travel separately, so an intent may come first. Bounded and not thread-safe.
+// RecentIntents: keeps the last join or leave intent about each node that is not a member yet.
+// Serf's intents and memberlist's own messages travel separately, so an intent may arrive before
+// memberlist reports the node. Bounded and not thread-safe.
 #pragma once
 
 #include <functional>

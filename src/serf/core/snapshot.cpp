@@ -81,8 +81,9 @@ bool read_record(std::string_view line, bool keeps_left, Snapshot& snapshot) {
         return true;
     }
     if (take(line, clock)) return read_time(line, snapshot.clocks.clock);
-    // A process that is leaving still writes clocks after its "leave" line, and those stay doubted.
-    // The lines of the next process begin with its own member.
+    // A process that is leaving still writes clocks after its "leave" line. Those clocks keep their
+    // mark in `snapshot.doubted`; only the clocks of the next process clear it. The lines of the
+    // next process begin with a member line for itself.
     const bool is_next_run = !snapshot.nodes.empty();
     if (take(line, query_clock)) {
         if (!read_time(line, snapshot.clocks.query_clock)) return false;

@@ -50,9 +50,9 @@ struct SnapshotClocks {
 // The lines for all clocks that differ from `before`, each with a line break.
 std::string snapshot_lines(const SnapshotClocks& clocks, const SnapshotClocks& before = {});
 
-// The clocks that date from before a leave. The node may since have been sent to a cluster that
-// began anew, so they count only if the first peer's clocks have passed them. Go forgets them, and
-// reports old events again.
+// Marks the Lamport clocks in a snapshot that date from before a leave. The node may since have
+// been sent to a cluster that began anew, so such clocks count only if the first peer's clocks have
+// passed them. Go forgets them, and reports old events again.
 struct DoubtedClocks {
     bool event_clock = false;
     bool query_clock = false;
@@ -71,8 +71,9 @@ struct Snapshot {
     std::string foreign_text;       // the lines that do not even begin like a snapshot's
     std::size_t cut_bytes = 0;      // the length of a last line that was cut off, and is ignored
 };
-// Accepts a byte order mark, CRLF and blanks around lines. A last line without a line break counts
-// unless it looks cut off. `keeps_left`: a node that left still joins its former cluster.
+// Parses the text of a snapshot. Accepts a byte order mark, CRLF and blanks around lines. A last
+// line without a line break counts unless it looks cut off. `keeps_left`: a node that left still
+// joins its former cluster.
 Snapshot parse_snapshot(std::string_view text, bool keeps_left);
 
 }  // namespace memberlist::serf

@@ -20,7 +20,7 @@ constexpr std::size_t elements_max = 2'500'000;
 // to 20 MiB for each.
 constexpr std::size_t held_bytes_max = 32 * 1024 * 1024;
 
-// An upper estimate of what a state needs for a member.
+// Returns an upper estimate of the bytes that a member takes in our push/pull state.
 std::size_t bytes_in_state(const MemberRecord& record) {
     constexpr std::size_t heads_and_time = 15;
     return heads_and_time + (record.member.status == MemberStatus::left ? 2 : 1) * record.member.name.size();
@@ -116,14 +116,16 @@ std::vector<std::string_view> StateExchange::left_among(const Members& members) 
 
 // --- a peer's state ------------------------------------------------------------------------------
 
-// Reads the first slice at once. Most states fit into it, so we know their clocks immediately.
+// Queues a peer's state, and does one step of reading it at once. For most states, one step is
+// enough to learn the peer's Lamport clocks.
 void StateExchange::merge(TimePoint now, BytesView state, OldEvents old_events) {
     if (state.empty()) return;
     if (held_bytes_ + state.size() + sizeof(Merge) > held_bytes_max) {
         context_.drop(Limit::received_state);
         return;
     }
-    // Copied first, so that a lack of memory leaves no merge without its state.
+    // Copy the state before queuing the merge, so that a failed allocation cannot leave a queued
+    // merge without its state.
     Bytes copy = to_bytes(state);
     if (merges_.empty()) context_.schedule.emplace(now, ContinueMerge{});
     Merge& merge = merges_.emplace_back();
@@ -269,8 +271,8 @@ void StateExchange::note_left(std::string_view name, Merge& merge) {
     }
 }
 
-// Whether the state lists `name` as left, and we have not yet applied a leave intent for that
-// entry. Clears the entry's mark.
+// Whether the peer's state lists `name` as left. Returns true only once for each name, so that the
+// caller applies only one leave intent for it.
 bool StateExchange::take_left(std::string_view name, Merge& merge) {
     if (MemberRecord* const record = context_.members.find(name))
         return std::exchange(record->left_in_merge, 0) == merge.number;
@@ -311,8 +313,8 @@ std::optional<FieldScan> StateExchange::scan_element(Merge& merge, std::size_t& 
     return std::exchange(merge.scan, std::nullopt);
 }
 
-// Keeps as many slots as our history has. The history would refuse the events of older slots
-// anyway.
+// Reads the next slot (the user events of one Lamport time) of the peer's state. Keeps only as many
+// slots as our own History has, because it would refuse older events anyway.
 void StateExchange::note_slot(Merge& merge, std::size_t& work) {
     const auto fields = scan_element(merge, work);
     if (!fields) return;

@@ -1,9 +1,9 @@
-// StateExchange: the state that Serf's nodes add to memberlist's push/pulls (Go: delegate.go
-// LocalState, MergeRemoteState). It repairs what gossip missed: intents and user events, but not
-// queries.
+// StateExchange: encodes and merges the state that Serf's nodes add to memberlist's push/pulls (Go:
+// delegate.go LocalState, MergeRemoteState). This repairs what gossip missed: join and leave
+// intents and user events, but not queries.
 //
-// A state names every member of the cluster, so it is read and merged a slice at a time, and the
-// node answers pings in between. Not thread-safe.
+// A state names every member of the cluster, so it is read and merged in short steps, and the node
+// answers pings in between. Not thread-safe.
 #pragma once
 
 #include <deque>
@@ -29,18 +29,19 @@ public:
     StateExchange(Context& context, Membership& membership, UserEvents& events, ReceivedQueries& queries)
         : context_(context), membership_(membership), events_(events), queries_(queries) {}
 
-    // Ignores the events and queries up to these times if the first peer's clocks have passed them.
+    // Takes the Lamport times of the last event and query from before our restart. Events and
+    // queries up to these times will be ignored if the first peer's clocks have passed these times.
     void resume_if_passed(LamportTime last_event, LamportTime last_query) {
         doubted_event_time_ = last_event;
         doubted_query_time_ = last_query;
     }
 
     Bytes encode() const;
-    // Takes over a peer's state; advance() merges it.
+    // Queues the state that a peer has sent in a push/pull; advance() merges it later.
     void merge(TimePoint now, BytesView state, OldEvents old_events);
-    // Merges the next slice, and schedules ContinueMerge if there is more.
+    // Does one step of merging the queued states, and schedules ContinueMerge if work remains.
     void advance(TimePoint now);
-    // Merges the first slice of the next state now, unless that has been done.
+    // Does the first step of merging the next queued state now, unless that step has been done.
     void begin_early(TimePoint now);
 
 private:
@@ -57,7 +58,8 @@ private:
         OldEvents old_events = OldEvents::report;
         Stage stage = Stage::fields;
         std::size_t elements = 0;  // the number of list elements handled so far
-        // The scan in progress: of the whole state, of a slot of events, or of one event.
+        // The scan in progress: of the whole state, of the events of one Lamport time, or of one
+        // event.
         std::optional<FieldScan> scan;
         PushPullState fields;
         List list;

@@ -177,7 +177,8 @@ bool flag_of(const Value& value, const char* field) {
     return flag.get<std::uint64_t>() == 1;
 }
 
-// Go reads a map as a list of its keys and values, and refuses a single text.
+// Reads a list of texts as Go does: a map counts as a list of its keys and values, and a single
+// text is refused.
 std::vector<std::string> texts_of(const Value& value, const char* field) {
     const Value& list = field_of(value, field);
     std::vector<std::string> texts;
