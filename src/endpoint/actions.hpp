@@ -66,7 +66,8 @@ struct ForgetSeeds {
 
 struct Announce {
     Event event;
-    bool may_wait = false;  // see core::Announce
+    // True for a UserMessage that may be queued, so that later events can overtake it.
+    bool may_wait = false;
 };
 
 // An operation has ended. Each operation that was begun gets exactly one Finish.
@@ -78,8 +79,8 @@ struct Finish {
     Bytes reply{};          // only for a request
 };
 
-// A kept stream (streams/kept_stream.hpp) has brought a message, or has ended. The first message of
-// an accepted kept stream is empty.
+// A stream that stays open for many messages (KeptStream) has brought a message, or has ended. The
+// first message of an accepted kept stream is empty.
 struct KeptReport {
     StreamId id;
     bool is_accepted = false;

@@ -1,5 +1,5 @@
-// Drop lines: what the log says about a datagram or stream that could not be read, in the words of
-// Go's log.
+// Chooses the log line for a datagram or stream that could not be read. The lines have the wording
+// of Go's log.
 #pragma once
 
 #include <cstdint>

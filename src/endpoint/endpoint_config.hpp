@@ -1,4 +1,4 @@
-// EndpointConfig: everything that one endpoint is made from.
+// EndpointConfig: holds all settings that an Endpoint is constructed with.
 #pragma once
 
 #include <algorithm>
@@ -80,8 +80,8 @@ struct EndpointConfig {
     /// Whether the application has to name each node that it joins, pings or sends to (Go:
     /// RequireNodeNames).
     bool require_node_names = false;
-    /// Whether the shell answers kept streams (streams/kept_stream.hpp). If not, we close such a
-    /// stream, as a Go node does.
+    /// Whether the endpoint's owner serves streams that stay open for many messages (KeptStream).
+    /// If not, we close such a stream, as a Go node does.
     bool keeps_streams = false;
     /// If set, the endpoint starts with a WaitUntilReady operation that has this id and no timeout.
     std::optional<OpId> first_wait_until_ready;

@@ -1,4 +1,5 @@
-// Seed: where to find the cluster, as the user writes it. SeedMemory: the seeds of the last joins.
+// Seed: parses an address through which to join the cluster, written by the user in the form below.
+// SeedMemory: remembers the seeds of recent joins, so that the node can join them again.
 //
 //   [name/]host[:port]        (Go: memberlist.go resolveAddr)
 //

@@ -1,4 +1,5 @@
-// FrameConfig: what the outer layers of packets and streams need to know.
+// FrameConfig: holds the settings for the layers around the messages of packets and streams: label,
+// compression and encryption.
 #pragma once
 
 #include <algorithm>

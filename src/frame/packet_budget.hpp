@@ -1,4 +1,5 @@
-// PacketBudget: how many bytes a datagram may carry, and how many of them the layers take.
+// PacketBudget: computes how many bytes a datagram may carry, and how many of them go to the layers
+// around the messages, such as the label and encryption.
 //
 // The only place that knows these sizes. Ask it whenever you need one and do not keep the answer:
 // the first key turns encryption on while the node runs. A value; copies share the keyring.

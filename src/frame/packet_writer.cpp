@@ -28,7 +28,8 @@ Result<void> PacketWriter::write(std::span<const BytesView> messages, bool with_
     return sealed;
 }
 
-// Applies the inner layers. The result is valid until the next call.
+// Joins several messages into a compound, and compresses the result if configured and smaller. The
+// returned view is valid until the next call.
 BytesView PacketWriter::pack(std::span<const BytesView> messages) {
     BytesView message = messages.front();
     if (messages.size() > 1) {

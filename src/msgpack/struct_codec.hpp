@@ -30,7 +30,7 @@ struct Field {
     Access access;  // member pointer, or function from struct to member
     Presence presence = Presence::always;
 
-    // The field of `owner`; const if `owner` is.
+    // Returns the struct member of `owner` that this Field describes; const if `owner` is const.
     template <class Struct>
     constexpr auto& of(Struct& owner) const {
         return std::invoke(access, owner);

@@ -1,4 +1,4 @@
-// COMPOUND: several packet messages in one datagram.
+// Encodes and decodes COMPOUND messages, which carry several packet messages in one datagram.
 //
 //   07 | count:u8 | length[count]:u16be | part[count]
 #pragma once

@@ -71,7 +71,8 @@ private:
 Result<void> decompress(const Compressed& compressed, std::size_t output_max, Bytes& out,
                         const Decompressor* other = nullptr);
 
-// Does the work of decompress() in slices. Not thread-safe.
+// Does the work of decompress() a bounded piece at a time, so that the caller can do other work in
+// between. Not thread-safe.
 class DecompressJob {
 public:
     // The data of `compressed`, and `other`, must outlive the job.
@@ -92,7 +93,7 @@ private:
     std::size_t output_max_;
     const Decompressor* other_;
     std::optional<LzwDecoder> lzw_;
-    // Where the LZ4 output begins in `out`. Set by the first slice.
+    // Where the LZ4 output begins in `out`. Set by the first call of advance().
     std::optional<std::size_t> lz4_start_;
 };
 

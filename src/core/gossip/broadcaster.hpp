@@ -58,10 +58,11 @@ public:
             context_.broadcasts.send_twice_as_often(name);
     }
 
-    // Call it when the message queued about `name` announces a join. News of joins can overtake
-    // each other, so we may yet learn of a closer successor in the gossip ring, which needs the
-    // message, too. A limit of two transmissions (Config::local() below ten members) would be used
-    // up by then, so we double it. Go's aliveNode (state.go) has one limit for all messages.
+    // Call it when the message queued about `name` announces a join. Messages about joins can
+    // overtake each other, so we may yet learn of a closer successor in the gossip ring, which
+    // needs the message, too. A limit of two transmissions (Config::local() below ten members)
+    // would be used up by then, so we double it. Go's aliveNode (state.go) has one limit for all
+    // messages.
     void mark_join(std::string_view name) {
         if (context_.config.gossips_along_ring &&
             retransmit_limit(context_.config.retransmit_mult, context_.members.size()) <= 2)

@@ -40,8 +40,9 @@ void Gossip::on_tick(TimePoint now, Effects& out) {
     pick_random(
         context_.members, context_.members.live_and_dead(), context_.config.gossip_nodes, context_.rng,
         [&](const Member& member) { return may_receive(now, member); }, receivers_);
-    // The successor gets one packet of membership news per tick. More would slow down the spread of
-    // a backlog, and a push/pull repairs a miss.
+    // Our successor in the gossip ring (state/successor.hpp) gets one packet of membership messages
+    // per tick. More would slow down the spread of a backlog, and a push/pull repairs what it
+    // misses.
     const Aim later_aim = context_.policy.user_messages_follow_ring ? Aim::user_messages : Aim::none;
     Aim aim = context_.config.gossips_along_ring ? Aim::all : Aim::none;
     for (std::span<MemberId> rest = receivers_; !rest.empty(); rest = rest.subspan(1)) {
@@ -64,8 +65,8 @@ bool Gossip::may_receive(TimePoint now, const Member& member) const {
 }
 
 // Sends no alive messages to a dead member. A node of another cluster that has taken over the
-// address would adopt our members from them, as happens in Go. The member itself does not need them
-// if the Reconnector looks for it.
+// address would adopt our members from them, as happens in Go. The member itself, if it still runs,
+// does not need them as long as the Reconnector dials it.
 void Gossip::withhold_members_from(const Member& receiver) {
     if (!context_.reconnects || receiver.state != NodeState::dead || receiver.is_alive_elsewhere) return;
     std::erase_if(messages_, [](BytesView message) {
@@ -73,9 +74,9 @@ void Gossip::withhold_members_from(const Member& receiver) {
     });
 }
 
-// Sends our successor those of `messages_` that it has not got from us yet. The other messages stay
-// in `messages_`, for the first of `receivers`. Returns whether any message was new to the
-// successor.
+// Sends our successor in the gossip ring those of `messages_` that it has not got from us yet. The
+// other messages stay in `messages_`, for the first of `receivers`. Returns whether any message was
+// new to the successor.
 bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Effects& out) {
     const MemberId successor = context_.successor.find().value_or(context_.self);
     if (successor == context_.self) return false;
@@ -92,8 +93,9 @@ bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Ef
     } else {
         send_to(successor, fresh_, out);
     }
-    // A successor that has just joined may not pass on messages older than its join. So our
-    // previous successor becomes one of the receivers, too, and the ring does not break.
+    // Our successor in the gossip ring may have just joined, and may then not pass on messages
+    // older than its join. So our previous successor becomes one of the receivers, too, and the
+    // ring does not break.
     const MemberId displaced = context_.successor.displaced(now).value_or(successor);
     if (displaced != successor && receivers.size() > 1 && !move_to_front(displaced, receivers.subspan(1)))
         receivers[1] = displaced;
@@ -155,7 +157,7 @@ bool Gossip::understands_crc(const SocketAddress& to) const {
 
 void Gossip::fill_behind(std::initializer_list<std::size_t> message_bytes, Effects& out) {
     // If a gossip tick comes soon, pings and acks must not use up all transmissions of a message.
-    // One is saved for the tick, which sends it to our successor.
+    // One is saved for the tick, which sends it to our successor in the gossip ring.
     const SwimConfig& config = context_.config;
     const bool is_tick_near = config.gossip_nodes > 0 && config.gossip_interval > 0s &&
                               config.gossip_interval < config.probe_interval;
@@ -207,8 +209,9 @@ void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
     }
 }
 
-// Go does not drop such messages: it sends them in a packet that is larger than UDPBufferSize
-// (broadcast.go getBroadcasts). An application ported from Go may rely on that, so we warn.
+// Warns that we have dropped messages of the delegate that did not fit into a packet. Go sends them
+// anyway, in a packet that is larger than UDPBufferSize (broadcast.go getBroadcasts). An
+// application ported from Go may rely on that, so we warn.
 void Gossip::warn_of_drops(TimePoint now) {
     if (unreported_drops_ == 0 || !drop_warnings_.take(now)) return;
     context_.log.warn(

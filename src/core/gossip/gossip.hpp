@@ -24,8 +24,8 @@ public:
 
     // Sends queued broadcasts to a few random members.
     void on_tick(TimePoint now, Effects& out);
-    // Call it when nothing is queued. Forgets which messages our successor has got, so that the
-    // same bytes count as a new message if the application sends them again.
+    // Call it when nothing is queued. Forgets which messages our successor in the ring has got, so
+    // that the same bytes count as a new message if the application sends them again.
     void on_idle() { ++salt_; }
     bool may_have_some() const {
         Delegate* const delegate = context_.questions.delegate;
@@ -97,12 +97,13 @@ private:
     void fill_from_delegate(PacketRoom& room, Effects& out);
 
     NodeContext& context_;
-    // Counts the packets in which the application could send, to give it its turn.
+    // Counts the packets in which the application could send, so that its messages can come first
+    // in every fourth.
     std::uint32_t packets_ = 0;
     std::size_t answers_ = 0;       // answers sent since begin_answers()
     std::uint32_t piggybacks_ = 0;  // packets that have carried gossip since the last tick
-    // A hash table with digests of the messages that our successor has got from us. A new digest
-    // overwrites the one in its slot, and changing `salt_` invalidates all digests.
+    // A table with short hashes of the messages that our successor in the gossip ring has got from
+    // us. A new hash overwrites the one in its slot, and changing `salt_` invalidates all hashes.
     std::array<std::uint16_t, 1'024> aimed_{};
     std::uint64_t salt_ = 0;
     Effects taken_;                    // scratch: the messages taken for one gossip packet

@@ -4,10 +4,11 @@
 
 namespace memberlist::core {
 
-// A silent heir must not make the leave time out, so we set aside the time that the leave's gossip
-// needs. We set aside at least half of `time_left`, because the leave's streams may have to carry
-// the state after all. If the time is too short for the gossip anyway, the hand-over still gets a
-// tenth, which suffices for nearby heirs.
+// Before we leave, we give the application's state to a few members, the heirs. A silent heir must
+// not make the leave time out, so we set aside the time that the leave's gossip needs. We set aside
+// at least half of `time_left`, because the leave's streams may have to carry the state after all.
+// If the time is too short for the gossip anyway, the hand-over still gets a tenth, which suffices
+// for nearby heirs.
 Duration time_for_hand_over(const NodeContext& node, Duration time_left) {
     const SwimConfig& config = node.config;
     const std::size_t peers = std::max<std::size_t>(node.members.live_count(), 2) - 1;
@@ -66,9 +67,10 @@ void HandOver::on_stream_over(const StartPushPull& stream, bool is_merged, Effec
     finish_if_settled(out);
 }
 
-// An overdue heir may be on a host that has vanished. Waiting for it delays the leave, so we wait
-// only while the state could otherwise be lost: while no heir has merged it, or if members that
-// leave together may have merged only each other's states.
+// Ends the hand-over unless we still wait for an heir, a member chosen to get the application's
+// state. An heir whose ack is overdue may be on a host that has vanished. Waiting for it delays the
+// leave, so we wait only while the state could otherwise be lost: while no heir has merged it, or
+// if members that leave together may have merged only each other's states.
 void HandOver::finish_if_settled(Effects& out) {
     const bool is_state_safe = has_heir(Phase::merged) && !may_be_heir_;
     const bool needs_overdue_heir = has_heir(Phase::overdue) && !is_state_safe;
@@ -92,8 +94,9 @@ void HandOver::cancel(OpId operation, Effects& out) {
 
 void HandOver::on_return() { heirs_.clear(); }
 
-// Picks alive members. If the state has to go with the leave, an heir qualifies even as a suspect:
-// it may have become one while we waited for it, and may be our only peer.
+// Picks alive members. If the application's state has to go with the leave, a member that start()
+// chose to get the state qualifies even as a suspect: it may have become one while we waited for
+// it, and may be our only peer.
 std::vector<MemberId> HandOver::pick_receivers() {
     const auto may_receive = [&](const Member& member) {
         const auto is_it = [&](const Heir& heir) { return heir.stream.name == member.name(); };
@@ -107,7 +110,7 @@ std::vector<MemberId> HandOver::pick_receivers() {
 
 bool HandOver::goes_with_leave() const {
     if (context_.policy.state_explains_leaves) return true;
-    // If the state is already on its way to an heir, a second copy would only slow it down.
+    // If the state is already on its way to a member, a second copy would only slow it down.
     return context_.config.leave_hands_over_state && !has_heir(Phase::receiving) && !has_heir(Phase::merged);
 }
 

@@ -59,7 +59,8 @@ void InboundCheck::warn_of_address(TimePoint now, const Member& member) {
 // connection are no accident.
 void InboundCheck::on_push_pull_tick() {
     if (!is_address_proven_ || !context_.has_peers() || context_.counters.streams_accepted > 0) return;
-    // The members' interval may be Go's default of 30 s, although ours is shorter.
+    // Wait for twenty of the other members' push/pull intervals, which may be Go's default of 30 s
+    // even if ours is shorter.
     const auto ticks_needed = std::max<Duration::rep>(20, 20 * 30s / context_.config.push_pull_interval);
     if (++ticks_without_streams_ != ticks_needed) return;
     context_.log.warn("no member has ever connected to this node; do all firewalls let TCP in to {address}?",

@@ -41,8 +41,8 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
                                       {{"node", request.node}});
     }
     if (request.node.size() > context_.config.name_bytes_max) {
-        // The relayed ping would turn a small compressed request into a large packet to any
-        // address.
+        // Refuse an oversized name. Relaying this ping would turn a small compressed request into a
+        // large packet to any address.
         return context_.peer_log.drop(Errc::limit_exceeded, "indirect ping with an oversized name",
                                       {{"from", from}});
     }

@@ -57,7 +57,8 @@ public:
     // Pings the seed that we have joined (see JoinEcho). Sends nothing and returns false if no
     // member has answered us at that address, as happens behind a load balancer.
     bool ping_seed(TimePoint now, const SocketAddress& seed, Effects& out);
-    // Call it for each message of a packet. Looks for the signs that a JoinEcho reports.
+    // Call it for each message of a packet. Looks for signs that a seed has accepted our join
+    // (JoinEcho).
     void on_message(const SocketAddress& from, const wire::PacketMessage& message) {
         if (echo_ || context_.acks.count(PingPurpose::seed) > 0) read_echo(from, message);
     }

@@ -15,8 +15,8 @@ void Prober::on_tick(TimePoint now, Effects& out) {
     // if the table is full of invented members, and newcomers cannot wait so long for room.
     if (context_.needs_room && now >= next_forget_) start_to_forget(now);
     if (!round_) return start_next_round(now, out);
-    // Remember the tick until the current round ends. But if that round has started at this very
-    // instant, to make up for an earlier tick, it serves this tick too.
+    // Remember the tick until the probe in progress ends. But if that probe has started at this
+    // very instant, to make up for an earlier tick, it serves this tick too.
     if (round_->sent != now) tick_is_pending_ = true;
 }
 
@@ -91,14 +91,15 @@ void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
     round.incarnation = member.incarnation;
     round.sent = now;
     round.deadline = now + interval;
-    // Go does not scale the timeout for the direct answer. It never outlasts the round.
+    // As in Go, the timeout for the direct ack is by default not scaled by our health score. It
+    // never outlasts the probe's deadline.
     const Duration timeout = context_.config.health_as_published
                                  ? context_.awareness.scale(context_.config.probe_timeout)
                                  : context_.config.probe_timeout;
     const TimePoint direct_due = std::min(now + timeout, round.deadline);
     round.direct_timer = context_.timers.schedule(direct_due, {TimerKind::probe_direct, round.seq_no});
     round.verdict_timer = context_.timers.schedule(round.deadline, {TimerKind::probe_verdict, round.seq_no});
-    // Set only once the timers exist, because a round without timers would never end.
+    // Store the probe only once its timers exist, because a probe without timers would never end.
     round_ = round;
     send_direct_ping(now, round.seq_no, out);
 }
@@ -156,12 +157,12 @@ void Prober::on_ack_overdue(TimePoint now, Effects& out) {
     if (!round_->stream_refused) return;
     const Member& target = context_.members[round_->target];
     if (round_->helper_refused) {
-        // The member is about to be declared dead without a suspicion, so ask further helpers: a
-        // few lost packets must not decide.
+        // The member is about to be declared dead without a suspicion, so ask further members to
+        // ping it: a few lost packets must not decide.
         pick_helpers(target);
     } else {
-        // Ask only witnesses. Other helpers cannot confirm the refusal, and their pings would use
-        // up their gossip.
+        // Ask only members that can confirm a closed port (Witnesses). Pings by other members would
+        // prove nothing, and would use up transmissions of their gossip.
         witnesses_.pick(target, helpers_);
     }
     ask_helpers(true, out);
@@ -176,8 +177,8 @@ void Prober::on_direct_timeout(Effects& out) {
 
 void Prober::on_send_failed(const SocketAddress& to, Effects& out) {
     if (!round_ || round_->phase != Phase::direct || context_.members[round_->target].address() != to) return;
-    // We could not even send the ping, so an ack through a helper or a stream must not improve our
-    // health score.
+    // We could not even send the ping, so an ack to an indirect ping or a stream ping must not
+    // improve our health score.
     round_->health_delta = 0;
     context_.timers.cancel(round_->direct_timer);
     ask_others(out);
@@ -231,8 +232,8 @@ void Prober::ask_helpers(bool is_repeat, Effects& out) {
 }
 
 // Whether a refused packet may shorten the probe of `member`. A member that is still alive after an
-// earlier refusal is behind a firewall rule. Without a witness, no early verdict can follow, so the
-// probe runs as usual.
+// earlier refusal is behind a firewall rule. If no other member can confirm a closed port, we
+// cannot declare `member` dead early, so the probe runs as usual.
 bool Prober::trusts_refusal_of(const Member& member) const {
     return member.has_answered && !member.has_refused && !context_.is_self(member.name()) &&
            witnesses_.exist_for(member);
@@ -258,9 +259,10 @@ void Prober::on_stream_refused(std::uint32_t seq_no) {
     round_->stream_refused = true;
 }
 
-// Whether the target's port is certainly closed. A helper must confirm the refusal, because ours
-// may come from a new firewall rule. We also need a nack and little loss, because the helpers'
-// silence may come from a pause or from lost packets.
+// Whether the target's port is certainly closed. A helper (a member that pings the target for us)
+// must have been refused, too, because our own refusal may come from a new firewall rule. We also
+// need a nack and little loss, because the helpers' silence may come from a pause or from lost
+// packets.
 bool Prober::has_found_port_closed() const {
     constexpr double loss_max = 0.3;
     return round_->stream_refused && round_->helper_refused && round_->nacks_received > 0 &&
@@ -271,9 +273,9 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
                     Effects& out) {
     MEMBERLIST_ASSERT(round_ && ping.purpose == PingPurpose::probe);
     const Duration round_trip = now - ping.sent;
-    // A relayed ack neither verifies the target's address nor measures its round trip. If no helper
-    // knows the number, an ack from another address is the member's own, through a NAT or a
-    // sidecar.
+    // A relayed ack neither verifies the target's address nor measures its round trip. But if we
+    // have asked no other member to ping with this sequence number, an ack from another address is
+    // the target's own, through a NAT or a sidecar.
     const bool is_first = ack.seq_no == round_->seq_no;
     const bool is_direct = from == ping.peer || !is_first || round_->phase == Phase::direct;
     Member& target = context_.members[round_->target];
@@ -315,10 +317,11 @@ void Prober::on_stream_ack(const SocketAddress& dialed, Effects& out) {
     inbound_.on_stream_ack(context_.members[round_->target], out);
 }
 
-// A timer that fires late shows that this host lacks CPU time. The ack may be waiting in our
-// socket, or the member may share the host. Go accuses it all the same (state.go probeNode), and
-// under overload, the gossip of accusations and refutations then feeds the overload. We wait only
-// once, so that a host that keeps stalling still detects crashes.
+// Puts off declaring the probe failed if its timer has fired late. A timer that fires late shows
+// that this host lacks CPU time. The ack may be waiting in our socket, or the member may share the
+// host. Go accuses it all the same (state.go probeNode), and under overload, the gossip of
+// accusations and refutations then feeds the overload. We wait only once, so that a host that keeps
+// stalling still detects crashes.
 bool Prober::postpone_late_verdict(TimePoint now) {
     const Duration late = now - round_->deadline;
     if (late <= shortcut_timeout(context_.config) || round_->is_postponed) return false;
@@ -353,8 +356,8 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
     finish_round(now, delta, out);
 }
 
-// How much a failed probe worsens our health score. If helpers that should send a nack are silent,
-// the fault is probably ours (Lifeguard: LHA-Probe).
+// How much a failed probe worsens our health score. If the members that we asked for indirect pings
+// do not even send a nack, the fault is probably ours (Lifeguard: LHA-Probe).
 int Prober::health_lost(const Round& round) const {
     const int missing =
         static_cast<int>(round.nacks_expected - std::min(round.nacks_expected, round.nacks_received));
@@ -368,7 +371,7 @@ void Prober::finish_round(TimePoint now, int health_delta, Effects& out) {
     context_.timers.cancel(round_->verdict_timer);
     for (std::size_t i = 0; i < round_->ping_count; ++i) context_.acks.remove(round_->pings[i]);
     const TimePoint sent = round_->sent;
-    // Reset before anything can throw, because a round without timers would never end.
+    // Forget the probe before anything can throw, because a probe without timers would never end.
     round_.reset();
     context_.adjust_health(health_delta);
     context_.metrics.sample("memberlist.probeNode", now - sent);

@@ -7,8 +7,9 @@
 // round at any time. Rounds do not overlap: ticks that come due during a round start one more round
 // when it ends. Not thread-safe.
 //
-// With Config::detect_closed_ports and a witness (witnesses.hpp), a refused packet skips the
-// timeout. If the stream is refused, too, and a helper reports a refusal as well, the member is
+// With Config::detect_closed_ports, a packet that the member's host refuses skips the timeout, if
+// we know another member that can confirm a closed port (witnesses.hpp). If the stream is refused,
+// too, and a helper (a member asked for an indirect ping) reports a refusal as well, the member is
 // declared dead as soon as the helpers' nacks are in. Go ignores refusals.
 #pragma once
 
@@ -37,7 +38,7 @@ public:
     void on_direct_timeout(Effects& out);
     void on_verdict_due(TimePoint now, Effects& out);
 
-    // `ping` belongs to the current round.
+    // Handles the ack to `ping`, which must be a ping of the probe in progress.
     void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
                 Effects& out);
     // Takes a seed's round trip as the first estimate. Where round trips are long, the first probe
@@ -49,7 +50,8 @@ public:
     Duration round_trip_bound() const { return repeats_.timeout().value_or(Duration::zero()); }
     void on_stream_ack(const SocketAddress& dialed, Effects& out);
     void on_ping(const wire::Ping& ping) { witnesses_.on_ping(ping); }
-    // Ignores the nack unless it belongs to the current round, or is Witnesses::offer.
+    // Ignores the nack unless it belongs to the probe in progress, or is the special nack by which
+    // a member offers to confirm closed ports (Witnesses::offer).
     void on_nack(TimePoint now, const wire::Nack& nack, Effects& out);
     // A packet to `to` could not be sent, so do not wait for the direct answer.
     void on_send_failed(const SocketAddress& to, Effects& out);
@@ -61,7 +63,8 @@ private:
     enum class Phase : std::uint8_t { direct, indirect };
 
     struct Round {
-        std::uint32_t seq_no = 0;  // of the first ping; the indirect and stream pings share it
+        // The sequence number of the probe's first ping. The indirect and stream pings use it, too.
+        std::uint32_t seq_no = 0;
         // Each ping has a number of its own, so that its ack tells the round trip.
         std::array<std::uint32_t, PingRepeats::pings_max> pings{};
         std::size_t ping_count = 0;
@@ -70,14 +73,17 @@ private:
         TimePoint sent{};
         TimePoint deadline{};
         Phase phase = Phase::direct;
-        int health_delta = -1;  // applied if the member turns out to be alive
+        // The change to our own health score (Awareness) if the probed member turns out to be
+        // alive.
+        int health_delta = -1;
         std::uint32_t nacks_expected = 0;
         std::uint32_t nacks_received = 0;
         bool stream_answered = false;
         bool packet_refused = false;
         bool stream_refused = false;
         bool helper_refused = false;
-        bool is_postponed = false;  // see postpone_late_verdict()
+        // Whether we have put off the probe's verdict once, because our timer fired late.
+        bool is_postponed = false;
         TimerId repeat_timer;
         TimerId direct_timer;
         TimerId verdict_timer;
@@ -113,7 +119,8 @@ private:
     // over all members always starts one.
     TimePoint next_forget_{};
     bool tick_is_pending_ = false;
-    // Limits the refusals that we handle between rounds, because each costs a search of the table.
+    // Limits the refused packets that we handle between probes, because each costs a search of the
+    // member table.
     RateLimit refusals_{16, context_.config.probe_interval};
     RateLimit extra_rounds_{1, context_.config.probe_interval};
     std::vector<MemberId> helpers_;  // scratch: the members asked for indirect pings

@@ -1,4 +1,5 @@
-// Witnesses: a few members that can confirm a closed port (Config::detect_closed_ports).
+// Witnesses: remembers a few members that we can ask to confirm that another member's port is
+// closed (Config::detect_closed_ports).
 //
 // A node with that setting announces it by a special nack (`offer`) behind the first ping of each
 // probe. Go ignores that nack. We remember the latest members that sent one. Not thread-safe.
@@ -13,8 +14,9 @@
 
 namespace memberlist::core {
 
-// Whether a refusal that `witness` sees is independent of the one that `prober` sees. A firewall
-// rule between two hosts refuses all nodes on the prober's host alike.
+// Whether a packet that `target` refuses from `witness` is independent evidence of a closed port,
+// beside one that it refuses from `prober`. A firewall rule between two hosts refuses all nodes on
+// the prober's host alike.
 inline bool sees_independently(const IpAddress& witness, const IpAddress& prober, const IpAddress& target) {
     return witness != prober || target == prober;
 }

@@ -29,7 +29,8 @@ void Corrections::correct_accuser(TimePoint now, Member& gone, std::string_view 
 }
 
 void Corrections::announce_verdict(const Member& dead, Effects& out) {
-    // In a larger cluster, each node repeats gossip so often that it hardly misses anybody.
+    // We tell at most this many members directly. In a larger cluster, each node repeats gossip so
+    // often that it hardly misses anybody.
     constexpr std::size_t receivers_max = 1'000;
     std::vector<MemberId> receivers;
     pick_random(
@@ -56,7 +57,8 @@ void Corrections::report_divergence(TimePoint now, MemberId id, const wire::Push
     other.meta = theirs.meta;
     if (parse_versions(theirs.versions.bytes)) other.versions = theirs.versions;
     if (!fits_a_packet(ours) || !fits_a_packet(other) || !may_correct(now, member)) return;
-    // Either of the two versions may be what the member understands.
+    // The two records may name different protocol versions, and either may be right. So add a CRC
+    // only if both allow it.
     const bool with_crc = understands_crc(member.versions()) &&
                           understands_crc(parse_versions(other.versions.bytes).value_or(member.versions()));
     for (const wire::Alive& version : {ours, other}) {

@@ -1,5 +1,6 @@
-// Corrections: sends news directly to a peer whose view is out of date, for example to a live
-// member that we believe dead. Go waits until gossip or a push/pull reaches the peer.
+// Corrections: sends a member's current state directly to a peer whose view is out of date, for
+// example to a live member that we believe dead. Go waits until gossip or a push/pull reaches the
+// peer.
 //
 // Bounded: at most two packets per subject and probe interval, and a fixed number of subjects per
 // interval. Corrections go only to addresses from the member table, so nobody can aim them at a
@@ -31,8 +32,9 @@ public:
     // may still refute the suspicion, unless we have found its port closed.
     void correct_accuser(TimePoint now, Member& gone, std::string_view accuser, Effects& out);
 
-    // Tells the members of a death that no suspicion has preceded. In a small cluster, Go's
-    // gossip may miss a member, and then nobody would confirm that member's own suspicion.
+    // Sends a dead message about `dead` directly to the members, for a death that no suspicion has
+    // preceded. In a small cluster, Go's gossip may miss a member, and then nobody would confirm
+    // that member's own suspicion.
     void announce_verdict(const Member& dead, Effects& out);
 
     // Tells `suspect` that we suspect it, after we took the suspicion from a push/pull and gossiped
@@ -43,8 +45,9 @@ public:
     // Sends a live member both versions of its record, ours and `theirs`, if they differ at the
     // same incarnation; the member refutes the wrong one. One version stems from before a restart
     // of the member, or from an accusation that overtook the member's own message. Go keeps both
-    // versions until their holders meet the member itself in a push/pull. Pass records from
-    // push/pulls only: after gossip, half the cluster would correct one member at once.
+    // versions until the nodes that store them have a push/pull with the member itself. Pass
+    // records from push/pulls only: after gossip, half the cluster would correct one member at
+    // once.
     void report_divergence(TimePoint now, MemberId id, const wire::PushNodeState& theirs, Effects& out);
 
 private:

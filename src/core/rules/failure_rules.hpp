@@ -3,8 +3,8 @@
 // deadNode). Packets, push/pulls, our own probes and our own leave all come through here.
 // Membership handles alive messages.
 //
-// Queues accepted news for gossip and announces it. Ignores stale and implausible news, and refutes
-// accusations of ourselves. Not thread-safe.
+// Queues accepted messages for gossip and reports the changes as events. Ignores stale and
+// implausible messages, and refutes accusations of ourselves. Not thread-safe.
 #pragma once
 
 #include <optional>

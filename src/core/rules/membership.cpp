@@ -42,8 +42,8 @@ void Membership::on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin o
     const HashedName name = context_.members.hashed(alive.node);
     const auto known = context_.members.find(name);
     on_alive(now, alive, name.hash, known, origin, out, waiter);
-    // Only gossip brings joins out of order, so only here is a join marked for extra transmissions.
-    // A push/pull brings all joins together.
+    // Give the alive message of a new member extra transmissions. This is needed only for gossip,
+    // which brings joins out of order; a push/pull brings all joins together.
     if (!known && origin == AliveOrigin::peer && context_.members.find(name))
         broadcaster_.mark_join(alive.node);
 }
@@ -69,7 +69,7 @@ void Membership::on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t
         context_.peer_log.say(
             LogLevel::warn, "Refuting an alive message for '{node}' ({address})",
             {{"node", alive.node}, {"address", claim->address}, {"incarnation", alive.incarnation}});
-        // Go counts the message although it is refuted.
+        // Count the message although we refute it, as Go does.
         context_.counters.count<&Stats::alive_messages>();
         return refutation_.refute(now, alive.incarnation);
     }
@@ -155,7 +155,8 @@ bool Membership::has_compatible_versions(const Claim& claim) {
     return false;
 }
 
-// Go stores an unknown node of incarnation 0 as dead and never asks it.
+// Refuses an alive message with incarnation 0. Go stores such a node, if it is unknown, as dead and
+// never probes it.
 bool Membership::has_incarnation(const wire::Alive& alive) {
     if (alive.incarnation != 0) return true;
     context_.peer_log.drop(Errc::malformed_message, "ignoring an alive message with incarnation 0",
@@ -163,8 +164,8 @@ bool Membership::has_incarnation(const wire::Alive& alive) {
     return false;
 }
 
-// Go believes any incarnation, although a member at the highest possible incarnation cannot refute
-// the next suspicion.
+// Whether the claimed incarnation is plausible (IncarnationPolicy). Go believes any incarnation,
+// although a member at the highest possible incarnation cannot refute the next suspicion.
 bool Membership::has_believable_incarnation(const wire::Alive& alive, AliveOrigin origin,
                                             const std::optional<MemberId>& known) {
     const IncarnationPolicy& policy = context_.incarnations;
@@ -328,7 +329,8 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std
     member.incarnation = claim.message.incarnation;
     if (!member.is_gone()) context_.renewals.add(id);
     const bool has_answered = has_answered_at(claim, id);
-    if (member.is_gone()) member.has_answered = false;  // it may have moved
+    // A member that returns may be at another address, where it has not answered us yet.
+    if (member.is_gone()) member.has_answered = false;
     member.is_alive_elsewhere = false;
     if (fresh) context_.members.describe(id, *std::move(fresh));
     if (member.state != NodeState::alive) {
@@ -354,8 +356,8 @@ void Membership::report_change(TimePoint now, const Member& member, const Claim&
     if (meta_changed) out.push(Announce{NodeUpdated{std::move(changed), to_bytes(member.meta())}});
 }
 
-// The member table forgets the dead, but a member that comes back to its address is still the one
-// that has answered us.
+// Whether the member has ever answered us at the claimed address. The member table forgets the
+// dead, but a member that comes back to its address is still the one that has answered us.
 bool Membership::has_answered_at(const Claim& claim, const std::optional<MemberId>& known) const {
     if (known) {
         const Member& member = context_.members[*known];
@@ -377,7 +379,7 @@ void Membership::announce_self(TimePoint now, Effects& out, const std::optional<
         AliveMessage::meta_room(context_.local.name.size(), context_.budget.message_bytes_max());
     if (context_.questions.delegate != nullptr) meta = context_.questions.delegate->node_meta(meta_limit);
     if (meta.size() > meta_limit) {
-        // Go panics (memberlist.go setAlive and UpdateNode).
+        // We truncate oversized metadata, where Go panics (memberlist.go setAlive and UpdateNode).
         context_.peer_log.drop(Errc::message_too_large, "node metadata exceeds the limit and was truncated",
                                {{"bytes", meta.size()}});
         if (metadata_warnings_.take(now))

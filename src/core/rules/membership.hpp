@@ -2,8 +2,8 @@
 // section 4.2; Go: state.go aliveNode). Members join, return, move and change through here, by
 // packet or push/pull. FailureRules handles accusations and leaves.
 //
-// Queues accepted news for gossip and announces it. Ignores stale and implausible news. Not
-// thread-safe.
+// Queues accepted messages for gossip and reports the changes as events. Ignores stale and
+// implausible messages. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -94,7 +94,8 @@ public:
 private:
     enum class AddressVerdict : std::uint8_t { same, moves, refused };
 
-    // An alive message whose fields have been checked. Holds views; only news is copied.
+    // An alive message whose fields have been checked. Holds views into the message, which are
+    // copied only if they change the member table.
     struct Claim {
         const wire::Alive& message;
         std::uint32_t name_hash;

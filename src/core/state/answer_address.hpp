@@ -1,5 +1,5 @@
-// Where the answer to a ping goes: the source that we name in our pings, and the one named in a
-// peer's.
+// A ping names a source address, to which its ack is sent. These functions fill in that source for
+// our pings, and read it from a peer's.
 #pragma once
 
 #include "core/state/node_context.hpp"

@@ -32,17 +32,20 @@ public:
         return is_waiting() && now >= settles_at_ ? AttemptStage::settled : stage_;
     }
     bool is_untried() const { return stage_ == AttemptStage::first_look; }
-    // Whether the last look has postponed the decision until the node there has settled.
+    // Whether we have put off the decision to join, to give the node at the address time to join
+    // another cluster.
     bool is_waiting() const { return stage_ == AttemptStage::settling; }
     std::uint32_t looks() const { return looks_; }
 
-    // A look has ended with a decision, or without an answer.
+    // Call it when fetching the node's member list (a "look") has ended with a decision, or without
+    // an answer.
     void on_look_over() {
         stage_ = is_untried() ? AttemptStage::second_look : AttemptStage::routine;
         ++looks_;
     }
-    // Ends a look that postpones the decision until `time`. Returns when the deciding look is due;
-    // further looks in between do not move that time.
+    // Call it when we have fetched the node's member list and put off the decision to join until
+    // `time`. Returns when the deciding fetch is due; further fetches in between do not move that
+    // time.
     TimePoint wait_until(TimePoint time) {
         if (!is_waiting()) settles_at_ = time;
         stage_ = AttemptStage::settling;

@@ -1,12 +1,13 @@
 // BroadcastQueue: the messages still to be gossiped, each a limited number of times (Go: queue.go
 // TransmitLimitedQueue).
 //
-// A message about a member is keyed by the member's name and replaces an older one. News about
-// ourselves comes first, and old news last. Otherwise the order is: least often sent, then most
-// urgent, then longest, then newest. Taking a batch is O(k log n) and hardly ever allocates. When
-// the queue is full, by number or by bytes, it drops the messages that it would send last, which
-// may include the new one. After a failed allocation the queue is intact, but may lack messages
-// that were to be replaced, had to make room, or would have been sent again. Not thread-safe.
+// A message about a member is keyed by the member's name and replaces an older one. Messages about
+// ourselves come first, and what the cluster knows already comes last. Otherwise the order is:
+// least often sent, then most urgent, then longest, then newest. Taking a batch is O(k log n) and
+// hardly ever allocates. When the queue is full, by number or by bytes, it drops the messages that
+// it would send last, which may include the new one. After a failed allocation the queue is intact,
+// but may lack messages that were to be replaced, had to make room, or would have been sent again.
+// Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -120,7 +121,8 @@ public:
     void take_finished(std::vector<OpId>& out);
     bool has_finished() const { return !finished_.empty(); }
 
-    // The number of queued messages. Call this and the next accessors only between packets.
+    // The number of queued messages. Do not call this or the next accessors between take() and
+    // end_packet().
     std::size_t size() const { return items_.size(); }
     // Bytes of the queued messages and their names.
     std::size_t bytes() const { return bytes_; }
@@ -160,7 +162,8 @@ private:
         TimePoint added{};
         std::uint32_t transmits = 0;
         Urgency urgency{};
-        std::uint8_t rounds = 1;  // multiplies the transmit limit
+        // The message is sent this many times as often as the transmit limit says.
+        std::uint8_t rounds = 1;
         // Links to the neighboring items in a list of all items, ordered by age.
         std::uint32_t older = none;
         std::uint32_t newer = none;

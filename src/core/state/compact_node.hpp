@@ -15,7 +15,9 @@ struct CompactNode {
     TimePoint state_changed{};
     std::uint32_t incarnation = 0;
     NodeState state = NodeState::dead;
-    bool is_unreachable = false;  ///< The suspicion has run out (unreachable_first).
+    /// The member's suspicion has run out, but Config::unreachable_first keeps it from being
+    /// declared dead yet.
+    bool is_unreachable = false;
 
     std::string_view name() const { return description.name(); }
     const SocketAddress& address() const { return description.address(); }

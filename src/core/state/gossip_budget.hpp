@@ -1,7 +1,7 @@
 // GossipBudget: how many bytes of a packet are left for messages.
 //
-// The core's view of the frame's packet budget. Ask whenever you need a size: the first key turns
-// encryption on while the node runs.
+// This interface lets the core use frame::PacketBudget. Ask whenever you need a size: the first key
+// turns encryption on while the node runs.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// LostMembers: failed members, remembered for longer than the member table does.
+// LostMembers: remembers failed members for longer than the member table does.
 //
 // The Reconnector tries to reach the members that have answered us before (Member::has_answered).
 // The others may never have existed; they only help to recognize our own cluster (ClusterCheck).
@@ -47,7 +47,7 @@ public:
 
     // Replaces the entry of that name, if any.
     void add(LostMember member, Rng& rng);
-    // The member is back. Ignores a name that is not in the list.
+    // Removes a member that is back from the list. Ignores a name that is not in the list.
     void remove(std::string_view name);
     // Removes a member that has left at `incarnation`, unless the member had a higher incarnation
     // when it was lost.
@@ -58,7 +58,7 @@ public:
     }
 
     const LostMember* find(std::string_view name) const;
-    // The caller must change neither the name nor `has_answered`.
+    // Finds the lost member `name`. The caller must change neither its name nor `has_answered`.
     LostMember* find(std::string_view name) {
         return const_cast<LostMember*>(std::as_const(*this).find(name));
     }

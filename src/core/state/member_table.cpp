@@ -76,8 +76,9 @@ MemberTable::Part MemberTable::part_of(const Member& member) const {
     return member.probe_round == round_ ? Part::probed : Part::waiting;
 }
 
-// Moves the member one part at a time: it becomes the last of its part (to move towards the end) or
-// the first (towards the beginning), and then the border moves past it.
+// `all_` is divided into adjacent parts (see Part). Moves the member to the part `to`, one part at
+// a time: it becomes the last of its part (to move towards the end) or the first (towards the
+// beginning), and then the border moves past it.
 void MemberTable::move(MemberId id, Part to) {
     const Member& member = (*this)[id];
     MEMBERLIST_ASSERT(member.position < all_.size() && all_[member.position] == id);
@@ -140,8 +141,8 @@ void pick_random(const MemberTable& members, std::span<const MemberId> candidate
     for (std::size_t draw = 0; draw < std::min(draws, draws_max) && out.size() < wanted; ++draw)
         consider(candidates[rng.below(candidates.size())]);
     if (draws <= draws_max) return;
-    // Random draws have found too few members that pass. Looking at each candidate once is much
-    // faster than drawing further.
+    // Random draws have found too few members that pass the caller's filter. Looking at each
+    // candidate once is much faster than drawing further.
     const std::size_t live = members.live_count();
     const std::size_t first = rng.below(live);
     for (std::size_t i = 0; i < candidates.size() && out.size() < wanted; ++i)

@@ -1,4 +1,4 @@
-// MemberTable: all members that we know, ourselves included.
+// MemberTable: stores all members that we know, ourselves included.
 //
 // A MemberId stays valid until its member is removed; after that, a new member may reuse it. Live
 // members are listed separately from dead and departed ones, so finding a live member stays fast
@@ -50,8 +50,9 @@ struct Member : CompactNode {
     TimePoint next_conflict{};
 
     // Only MemberTable writes these two fields.
-    std::uint32_t position = 0;     ///< The member's index in MemberTable::all().
-    std::uint32_t probe_round = 0;  ///< The last round in which it had its turn to be probed.
+    std::uint32_t position = 0;  ///< The member's index in MemberTable::all().
+    /// The last round of probes over all members in which this member was picked.
+    std::uint32_t probe_round = 0;
 };
 static_assert(sizeof(Member) == 64, "a large cluster has very many of them");
 
@@ -158,10 +159,11 @@ private:
     std::size_t names_like_addresses_ = 0;
 };
 
-// Picks `wanted` different members in random order, or fewer if not enough pass. `candidates` is
-// one of the table's lists. Considers all candidates if there are fewer than three times `wanted`;
-// otherwise makes at most three draws per candidate (Go: util.go kRandomNodes). With over 1,024
-// candidates, it stops after 3,072 draws and then looks at each once, beginning with live members.
+// Picks `wanted` different members in random order, or fewer if not enough pass the filter.
+// `candidates` is one of the table's lists. Considers all candidates if there are fewer than three
+// times `wanted`; otherwise makes at most three draws per candidate (Go: util.go kRandomNodes).
+// With over 1,024 candidates, it stops after 3,072 draws and then looks at each once, beginning
+// with live members.
 void pick_random(const MemberTable& members, std::span<const MemberId> candidates, std::size_t wanted,
                  Rng& rng, FunctionRef<bool(const Member&)> passes, std::vector<MemberId>& out);
 

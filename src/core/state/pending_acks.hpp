@@ -1,4 +1,5 @@
-// PendingAcks: every ping of ours that awaits its ack, by its number (Go: Memberlist.ackHandlers).
+// PendingAcks: stores every ping of ours that awaits its ack, by sequence number (Go:
+// Memberlist.ackHandlers).
 //
 // Whoever adds a ping removes it, and bounds how many it adds. A node that only probes does not
 // allocate. Not thread-safe.
@@ -40,8 +41,9 @@ struct PendingAck {
     TimerId timeout{};
 };
 
-// A nack with this number says that the target's host has refused the ping that a helper sent for
-// `requested`. Go ignores it, like every number that it does not await.
+// A node that pings for another sends a nack with this sequence number to say that the target's
+// host has refused the ping. `requested` is the number of the indirect ping request. Go ignores it,
+// like every number that it does not await.
 constexpr std::uint32_t refusal_seq_no(std::uint32_t requested) { return ~requested; }
 
 class PendingAcks {

@@ -24,7 +24,7 @@ public:
         if (count_ == members_max) forget(members_.front());
         members_[count_++] = id;
     }
-    // The member was reached only by a repeated ping, through a helper, or over a stream.
+    // The member was reached only by a repeated ping, by an indirect ping, or over a stream.
     void on_late_answer(MemberId id) {
         loss_ += (1 - loss_) / 8;
         forget(id);

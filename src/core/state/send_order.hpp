@@ -14,7 +14,7 @@
 
 namespace memberlist::core {
 
-// The place of one broadcast in the order.
+// The sort key of one broadcast, which determines its place in the send order.
 struct Place {
     std::uint32_t tier;
     std::uint32_t size;

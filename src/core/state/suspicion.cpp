@@ -35,7 +35,8 @@ TimePoint Suspicion::deadline() const {
 SuspicionTimeouts suspicion_timeouts(std::uint32_t suspicion_mult, std::uint32_t max_timeout_mult,
                                      std::size_t members, Duration probe_interval) {
     const double scale = std::max(1.0, std::log10(std::max(1.0, static_cast<double>(members))));
-    // Go computes in whole thousandths, from left to right.
+    // Cut the scale to whole thousandths and multiply before dividing, so that the result equals
+    // Go's.
     const auto thousandths = static_cast<std::int64_t>(scale * 1000);
     const Duration min = suspicion_mult * thousandths * probe_interval / 1000;
     return {.min = min, .max = min * max_timeout_mult};

@@ -21,8 +21,8 @@ struct SuspicionTimeouts {
     Duration max;
 };
 
-// Replaces the name of an accuser, to save memory: names may be long, and every member may be
-// suspected at once.
+// A hash that stands for the name of an accuser, to save memory: names may be long, and every
+// member may be suspected at once.
 enum class AccuserId : std::uint64_t {};
 
 inline AccuserId accuser_id(const HashKey& key, std::string_view name) {

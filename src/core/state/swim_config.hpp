@@ -1,4 +1,5 @@
-// SwimConfig and LocalNode: the protocol's configuration. Values are valid.
+// SwimConfig holds the protocol's settings, and LocalNode this node's identity. The core assumes
+// that their values have been validated.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,7 @@ struct SwimConfig : Config {
     /// A push/pull that lists a suspect does not say who accuses it. We do not count its sender as
     /// a further accuser, and gossip no accusation of our own.
     bool ignores_hearsay = true;
-    /// Makes further push/pulls while there is more news than a gossip packet holds.
+    /// Makes further push/pulls while more gossip is queued than a packet holds.
     bool catches_up = true;
     /// Aims one transmission of each message at our successor in a ring (gossip/gossip.hpp).
     bool gossips_along_ring = true;

@@ -33,8 +33,8 @@ inline void use_local_timing(Config& config) {
     config.gossip_to_the_dead_time = 15s;
 }
 
-// With timings this fast, Go would declare healthy members dead. docs/differences-from-go.md says
-// why we do not.
+// Switches `config` to our fast preset. With timings this fast, Go would declare healthy members
+// dead. docs/differences-from-go.md says why we do not.
 inline void use_fast_timing(Config& config) {
     using namespace std::chrono_literals;
     config.probe_interval = 200ms;

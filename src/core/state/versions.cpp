@@ -8,7 +8,8 @@ namespace memberlist::core {
 
 namespace {
 
-// The versions of one kind that a node understands and speaks.
+// The range of versions that a node understands, and the version that it speaks, either of the
+// memberlist protocol or of the application's.
 struct Spoken {
     std::uint8_t lowest;
     std::uint8_t highest;

@@ -1,4 +1,5 @@
-// The version vector: its six bytes on the wire, and whose versions fit together.
+// Encodes and parses the six-byte vector of protocol versions that each member announces, and
+// checks whether two nodes' versions are compatible.
 #pragma once
 
 #include <algorithm>

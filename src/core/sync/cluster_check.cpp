@@ -42,7 +42,8 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
         lists_us_as_alive_ = is_listed_as(NodeState::alive);
     } else if (is_in_table && context_.members[*id].state == NodeState::alive) {
         // A member that is alive here but gone in the other node's list may have moved from that
-        // cluster to ours. It counts as evidence only if we had it before the partition.
+        // cluster to ours. It shows that the node belongs to our cluster only if it was alive here
+        // before the partition.
         if (is_listed_as(NodeState::dead))
             oldest_witness_ = std::min(oldest_witness_, context_.members[*id].state_changed);
         if (is_listed_as(NodeState::alive) || is_listed_as(NodeState::suspect)) lists_our_side_ = true;

@@ -32,14 +32,15 @@ JoinDecision decide_join(AddressOrigin origin, const Findings& found, const OurS
     if (origin == failed_seed || origin == former_seed)
         return found.is_alone || !could_others_follow(found, us) ? once_settled : JoinDecision::stay_apart;
 
-    // A node without peers may have just restarted for another cluster. But if we have just
-    // restarted, too, our whole cluster probably has.
+    // A node without peers may have just restarted in order to join another cluster, so we give it
+    // time before we join it. But if we have just restarted, too, our whole cluster probably has,
+    // and we join at once.
     const bool is_from_snapshot = origin != failed_member;
     if (found.verdict == ClusterMatch::alone)
         return is_from_snapshot && stage == AttemptStage::first_look ? JoinDecision::join : once_settled;
 
-    // The list has strangers. We may join them only if we have restarted from a snapshot and have
-    // no peers, because then we cannot know who has joined our cluster meanwhile.
+    // The node lists members that we do not know. We may join them only if we have restarted from a
+    // snapshot and have no peers, because then we cannot know who has joined our cluster meanwhile.
     if (!is_from_snapshot || us.has_peers) return JoinDecision::stay_apart;
     if (found.verdict == ClusterMatch::ambiguous) return JoinDecision::join_in_doubt;
     // If we have no seeds either, we try once to join whoever is at a member's address, as Go

@@ -1,5 +1,5 @@
-// PushPull: our side of the exchanges of full states, which repair what gossip missed: when to
-// exchange and what to send (Go: state.go pushPull; net.go sendLocalState). TableMerger merges what
+// PushPull: decides when we exchange full states with a member, to repair what gossip missed, and
+// encodes what we send (Go: state.go pushPull; net.go sendLocalState). TableMerger merges what
 // comes back. The endpoint handles the streams.
 #pragma once
 
@@ -47,7 +47,7 @@ public:
     Duration interval() const;
 
     // Call after each gossip tick. Begins an extra push/pull, at most once per second, while more
-    // news is queued than fits into a packet, and a quarter as often once a peer's table has told
+    // gossip is queued than fits into a packet, and a quarter as often once a peer's table has told
     // us nothing new. That peer may have missed the same news as we have. If these exchanges
     // brought news, one more follows when the queue is short again.
     void catch_up(TimePoint now, Effects& out);
@@ -58,12 +58,14 @@ public:
     // Postpones the extra push/pulls if the tick is late. A node that misses a tick lacks CPU time,
     // so they would pile up.
     void on_gossip_tick(TimePoint due, TimePoint now);
-    // Whether more news is queued than fits a packet. Below that size, every packet carries all the
-    // news.
+    // Whether more gossip is queued than fits a packet, not counting what the cluster knows
+    // already. Below that size, every packet carries all of it.
     bool is_gossip_slow() const { return context_.broadcasts.news_bytes() > context_.budget.packet_bytes(); }
-    // Whether catch_up() has work even if nothing is queued.
+    // Whether one last extra push/pull is still to follow a gossip backlog. If so, catch_up() must
+    // be called even if no gossip is queued.
     bool is_catching_up() const { return last_round_ && last_round_->is_needed; }
-    // Call after merging a peer's state.
+    // Call after merging a peer's state. `had_news`: whether the merge changed a member or made us
+    // refute.
     void on_merged(const wire::PushPull& remote, bool had_news);
 
     // Encodes the next slice of a PUSH_PULL message with all members and the application's state,
@@ -110,9 +112,10 @@ private:
     // SwimCounters::news() when a peer's table last told us nothing new.
     std::uint64_t news_when_caught_up_ = 0;
     TimePoint next_catch_up_{};
-    // When an extra exchange is due even if there has been no news.
+    // When the next extra push/pull is due during a gossip backlog, even if no member has changed.
     TimePoint next_check_{};
-    // The exchange that ends the catching up. Set only while we catch up.
+    // Plans the last extra push/pull after a gossip backlog. Set from the first extra push/pull
+    // until the backlog is over.
     std::optional<LastRound> last_round_;
     std::uint64_t refutations_when_merged_ = 0;
     TimePoint next_after_refutation_ = TimePoint::min();

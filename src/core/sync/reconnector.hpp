@@ -31,7 +31,8 @@
 
 namespace memberlist::core {
 
-// What a node must have in common with us, or we could not have read its answer.
+// Whether we enforce an encryption key, and a label. A node whose answer we could read must then
+// share them with us.
 struct Credentials {
     bool key = false;
     bool label = false;
@@ -49,8 +50,9 @@ public:
 
     // Call it once per interval(). Forgets members lost long ago, and may begin an attempt.
     void on_tick(TimePoint now, Effects& out);
-    // Begins the next urgent attempt, if one is due. Urgent attempts do not wait for our turn among
-    // the members.
+    // Begins the next urgent attempt, if one is due: to reach a member from before our restart, or
+    // to recheck a node that we have put off joining. Unlike other attempts, these are not shared
+    // out among the cluster's members.
     void on_urgent_due(TimePoint now, Effects& out);
     // The first push/pull of an attempt has ended.
     void on_checked(TimePoint now, const StartPushPull& check, ClusterMatch verdict, Effects& out);
@@ -67,7 +69,8 @@ public:
     // `refused_by_policy`.
     Result<void> on_seed_checked(TimePoint now, const SocketAddress& address, const Findings& found);
     void on_seed_silent(const SocketAddress& address) { seeds_.at(address).attempt.on_look_over(); }
-    // The time at which a seed that was given time to settle should be checked again, if any.
+    // When to fetch a seed's member list again, if we have put off joining that seed because it may
+    // be about to join another cluster.
     std::optional<TimePoint> next_seed_look() const { return next_seed_look_; }
     // Returns true, only once, when the time of next_seed_look() has come.
     bool take_seed_look(TimePoint now);
@@ -101,7 +104,9 @@ private:
     TimerId urgent_timer_;
     TimePoint warned_of_refusal_ = TimePoint::min();
     TimePoint advised_ = TimePoint::min();
-    bool may_warn_of_rejoin_ = true;  // until somebody answers, or we have warned
+    // Whether we may still warn that no member from before our restart answers. Cleared once one
+    // answers, or we have warned.
+    bool may_warn_of_rejoin_ = true;
 };
 
 }  // namespace memberlist::core

@@ -1,6 +1,6 @@
-// SeedAddresses: which of the seeds' IP addresses may have passed to another cluster. Part of the
-// Reconnector. A host name has no entry, because we trust the operator to keep it pointing at our
-// cluster.
+// SeedAddresses: tracks which of the seeds' IP addresses may have passed to another cluster. Part
+// of the Reconnector. A host name has no entry, because we trust the operator to keep it pointing
+// at our cluster.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,6 @@
-// TableMerge: the progress of one merge. TableMerger: merges the table that a peer sent in a
-// push/pull, a slice at a time (Go: state.go mergeState, verifyProtocol; net.go mergeRemoteState).
+// TableMerge: the progress of one merge. TableMerger: merges the member table that a peer sent in a
+// push/pull, a bounded number of entries (a slice) at a time (Go: state.go mergeState,
+// verifyProtocol; net.go mergeRemoteState).
 //
 // A slice looks at no more entries than SwimConfig::merge_entries_per_step and causes about
 // merge_effects_per_step effects, so the node answers pings between slices, whatever it was sent.
@@ -70,10 +71,12 @@ private:
     // lists as alive, and that no earlier reply has lacked.
     std::vector<bool> agreed_;
 
-    // What Stage::check has found.
+    // Whether Stage::check has found an entry whose protocol versions fit ours.
     bool has_compatible_ = false;
-    std::optional<Error> incompatible_;  // the first live entry that does not fit us
-    std::vector<Node> peers_;            // for the merge policy
+    // The error for the first live entry whose protocol versions do not fit ours.
+    std::optional<Error> incompatible_;
+    // The peer's members, collected for the application's merge policy.
+    std::vector<Node> peers_;
     std::size_t peer_bytes_ = 0;
 
     // `marks_` tracks the members that the table lists more than once. By MemberId, it holds

@@ -34,9 +34,9 @@ Result<Next> Answering::on_message(StreamHandle& stream, const wire::StreamMessa
         message);
 }
 
-// As in Go, our state goes out as it was before the merge, with the join flag of the request. An
-// answer that needs the StateRelay is sent only after the merge, so that the stream holds no
-// unpacked message while it waits for the relay.
+// As in Go, our state goes out as it was before the merge, with the join flag of the request. If
+// the application's state must first be fetched from another member (StateRelay), we answer only
+// after the merge, so that the stream holds no unpacked message while it waits.
 Next Answering::answer_push_pull(StreamHandle& stream, const wire::PushPull& remote) {
     stream.renew_deadline();
     if (remote.join) stream.note_join();

@@ -1,5 +1,5 @@
-// Answering: the conversation on a stream that a peer has opened, for a push/pull, a ping, or a
-// user message (Go: net.go handleConn).
+// Answering: handles the push/pull, ping or user message on a stream that a peer has opened (Go:
+// net.go handleConn).
 #pragma once
 
 #include <string>

@@ -23,7 +23,8 @@ Admission BackPressure::admission(const IpAddress& from) const {
     const auto is_busy = busy_since(table, now - limits.accepted_grace);
     const std::size_t accepted_max = limits.accepted_max_among(members);
     if (slots.of_source(from) < limits.accepted_per_source_max && slots.total() < accepted_max) {
-        // The last quarter of the slots is for addresses that have few busy streams.
+        // Once three quarters of the stream slots are taken, a new stream waits if its address
+        // already has `few` busy streams.
         constexpr int few = 4;
         const bool is_crowded = slots.total() >= accepted_max - accepted_max / 4;
         return is_crowded && std::ranges::count_if(slots.of_address(from), is_busy) >= few ? Admission::busy

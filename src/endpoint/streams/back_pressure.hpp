@@ -20,7 +20,7 @@ enum class Admission : std::uint8_t {
     full,
 };
 
-// Answers questions about the SessionTable as it is at `now`.
+// Decides, from the open streams in `table` at the time `now`, which streams have to wait.
 struct BackPressure {
     const StreamLimits& limits;
     const SessionTable& table;
@@ -31,7 +31,7 @@ struct BackPressure {
     // The stream that would be closed to make room for a new stream from `from`: the oldest that is
     // not busy.
     std::optional<StreamSlots::Candidate> candidate(const IpAddress& from) const;
-    // Whether the shell should leave this stream unread for now. Once half of
+    // Whether this stream's socket should be left unread for now. Once half of
     // StreamLimits::held_bytes_max is used, the large messages of each address are read one after
     // the other. Otherwise partial messages could fill the other half before any is complete.
     bool must_pause(StreamId id) const;

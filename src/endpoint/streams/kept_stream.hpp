@@ -1,8 +1,9 @@
 // KeptStream: a stream on which both sides take turns at sending user messages, for as long as they
 // like. The dialer begins with wire::keep_request. Go has no counterpart.
 //
-// Each message is reported as KeptReport, and the stream then rests until Endpoint::send_kept().
-// The dialer also reports an empty message when it is connected.
+// Each received message is reported as a KeptReport. The stream is then idle until we send the next
+// message with Endpoint::send_kept(). The dialer also reports an empty message when it is
+// connected.
 #pragma once
 
 #include "core/state/peer_log.hpp"

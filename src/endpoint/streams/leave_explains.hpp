@@ -1,4 +1,5 @@
-// Tells the failures of streams that belong to a clean stop from those that are worth an error.
+// Decides whether a stream has failed only because one of its two nodes is leaving the cluster,
+// which is not worth an error in the log.
 #pragma once
 
 #include "core/state/node_context.hpp"

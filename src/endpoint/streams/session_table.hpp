@@ -1,4 +1,5 @@
-// SessionTable: the open streams, the bytes that they hold, and their deadlines.
+// SessionTable: stores a Session for each open stream, and tracks the bytes that the streams hold
+// and their deadlines.
 //
 // Bookkeeping only; the driver decides what happens on a stream. Not thread-safe.
 #pragma once
@@ -46,7 +47,8 @@ private:
     security::MessageCipher& cipher_;
     const frame::StreamRole role_;
     std::optional<core::LocalState> state_;  // our full state, until it is encoded
-    bool has_waited_ = false;                // whether a large state has waited for its turn
+    // Whether a large state has already waited in the WorkQueue for its encoding to begin.
+    bool has_waited_ = false;
     std::shared_ptr<wire::LzwBlocks> blocks_;
     std::optional<frame::FramedMessage> framed_;
 };
@@ -93,9 +95,11 @@ struct Session {
     std::size_t credited_bytes = 0;
     bool has_spoken = false;    // the peer has sent something
     bool is_push_pull = false;  // the stream is accepted, and has a slot as a push/pull
-    // A small request that takes its push/pull slot only once its answer is ready.
+    // Set for a small push/pull request, which counts against the limit on concurrent push/pulls
+    // only once its answer is ready.
     bool awaits_slot = false;
-    bool is_paused = false;   // the shell leaves the stream unread; see BackPressure
+    // Whether the stream's socket is left unread for now; see BackPressure.
+    bool is_paused = false;
     bool has_failed = false;  // the conversation's on_failure() has been called
 
     // These two fields record an on_end() or an on_closed() that came while we were still at work
@@ -139,7 +143,8 @@ public:
     void mark_push_pull(StreamId id);
 
     // The session to evict when all together hold too many bytes: the largest accepted session of
-    // the heaviest address of the heaviest source.
+    // the address that holds the most bytes, within the source (IPv4 address or IPv6 /64) that
+    // holds the most.
     std::optional<StreamId> largest_accepted() const;
 
     // The ids of all sessions, in the order in which they were opened.

@@ -41,11 +41,13 @@ public:
 
 private:
     StateRelay& relay_;
-    const TimePoint round_end_;  // identifies the round that this question belongs to
+    // Identifies the StateRelay's round of questions that this push/pull belongs to.
+    const TimePoint round_end_;
 };
 
-// Whether the answer to this push/pull should wait for a relayed state. A joiner that brings both
-// members and a state has reached another seed already, and needs none.
+// Whether the answer to this push/pull should wait until we have fetched the application's state
+// from another member. A joiner that brings both members and a state has reached another seed
+// already, and needs none.
 bool StateRelay::is_needed_for(const wire::PushPull& request) const {
     const auto* const is_wanted = swim_.state().questions.relays_state;
     return request.join && (request.nodes.size() <= 1 || request.user_state.empty()) &&

@@ -1,4 +1,5 @@
-// StreamHandle: what a conversation may do with its stream, for the length of one call.
+// StreamHandle: lets a Conversation send on its stream and report results. It is valid for the
+// length of one call.
 #pragma once
 
 #include "base/function_ref.hpp"
@@ -19,7 +20,8 @@ public:
     const SocketAddress& peer() const { return session_.peer; }
     // The name of the member that we dialed. Empty if the name is not known.
     const std::string& name() const { return session_.name; }
-    // Whether note_join() was called for a stream that we accepted after we dialed this peer.
+    // Whether a join has reached us on a stream that we accepted after we dialed this peer
+    // (note_join()).
     bool was_joined_since_dial() const;
     void note_join();
     // Whether a part of the peer's message has arrived.
@@ -39,7 +41,7 @@ public:
     void renew_deadline();
     // Ends an operation of the application.
     void report(Finish finish) { out_.push(std::move(finish)); }
-    // Hands a message of a kept stream to the shell.
+    // Reports a message received on a KeptStream to the endpoint's owner, as a KeptReport.
     void report_kept(BytesView message);
 
 private:

@@ -1,4 +1,5 @@
-// StreamPing: a ping over a stream (Go: net.go sendPingAndWaitForAck).
+// StreamPing: pings a member over a stream and waits for its ack (Go: net.go
+// sendPingAndWaitForAck).
 #pragma once
 
 #include "core/swim.hpp"
@@ -8,7 +9,8 @@ namespace memberlist::endpoint {
 
 class StreamPing final : public Conversation {
 public:
-    // `ping`: what the core asked for. `swim` and `effects` outlive this object.
+    // `ping` is the request of the protocol core (Swim) for this ping. `swim` and `effects` outlive
+    // this object.
     StreamPing(core::Swim& swim, core::Effects& effects, const core::StartStreamPing& ping)
         : swim_(swim),
           effects_(effects),
@@ -16,7 +18,7 @@ public:
           deadline_(ping.deadline),
           is_optional_(ping.is_optional) {}
 
-    // The ping is over when its probe is.
+    // The stream is closed at the deadline that the core has set, such as the end of the probe.
     std::optional<TimePoint> deadline() const override { return deadline_; }
     Result<Next> open(StreamHandle& stream) override;
     Result<Next> on_message(StreamHandle& stream, const wire::StreamMessage& message) override;
