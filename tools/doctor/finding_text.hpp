@@ -1,4 +1,4 @@
-// How findings name members.
+// Helpers that format members and lists of names for the text of the doctor's findings.
 #pragma once
 
 #include <algorithm>

@@ -8,10 +8,10 @@ namespace memberlist::tools {
 
 namespace {
 
-// Whether the member is unreachable from other hosts. A member on its own host reaches it even at a
-// wrong address, so only pings from members known to run elsewhere count. If the member answers on
-// this host, those are the members on other hosts; if we cannot reach it at all, those on this
-// host.
+// Whether the member is unreachable from other hosts. Members that share its host reach it even at
+// a wrong address, so only pings from members known to run elsewhere count. If the member runs on
+// the doctor's host, we count pings from members on other hosts. If the doctor cannot reach the
+// member at all, we count pings from members on the doctor's host.
 bool is_missed_across_hosts(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
     const bool runs_here = member.answers_packets && member.is_on_this_host();
@@ -39,8 +39,9 @@ std::optional<bool> answers_members(const Observations& seen, std::size_t member
         if (!pace_explains_path(seen, path)) answers = false;
     }
     if (answers.has_value() || is_unsteady(seen.members[member])) return answers;
-    // Members that consider this member dead are not asked to ping it. But its own pings tell as
-    // much, because their answers go to the address that it advertises.
+    // Members that consider this member dead are not asked to ping it. Use the pings that this
+    // member has sent to others instead: their answers go to the address that it advertises, so
+    // they test that address, too.
     for (const ObservedPath& path : seen.paths) {
         if (path.from != member) continue;
         if (path.is_answered) return std::nullopt;

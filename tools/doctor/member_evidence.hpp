@@ -1,5 +1,5 @@
-// What all observations together say about one member, given by its position in
-// Observations::members. The functions are pure.
+// These pure functions combine the doctor's observations into conclusions about one member, which
+// is given by its index in Observations::members.
 #pragma once
 
 #include "doctor/observations.hpp"

@@ -1,4 +1,5 @@
-// MemberPinger: asks one member with packets, from a socket of its own.
+// MemberPinger sends the doctor's pings, direct and indirect, to one member, from a socket of its
+// own. Each such test is called a question.
 //
 // Over UDP, each question is sent three times before it counts as unanswered, so that a single lost
 // packet is no finding. A later answer still counts in log(), as long as `io` runs. Answers carry

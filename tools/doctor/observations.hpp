@@ -30,7 +30,7 @@ struct Listed {
 // The members that one node lists, by name.
 using View = std::map<std::string, Listed, std::less<>>;
 
-// Whether a member kept up with our questions.
+// Whether a member answered the doctor's pings and requests in time.
 enum class Pace : std::uint8_t {
     steady,  ///< The member answered in time, or never answered.
     /// The member answered after a timeout: either the original question, or its repetition.
@@ -81,8 +81,8 @@ struct ObservedMember {
     std::optional<std::uint64_t> buffer_drops = {};
     /// Whether the member's application state is that of an Alertmanager.
     bool is_alertmanager = false;
-    /// The member's hash rings, at the beginning and at the end of the check; empty unless it runs
-    /// dskit.
+    /// The member's hash rings, at the beginning and at the end of the check; empty unless the
+    /// member is built on Grafana's dskit.
     transports::Rings first_rings = {};
     transports::Rings last_rings = {};
     /// Why the member's rings cannot be read. Set only with dskit's transport.

@@ -18,16 +18,16 @@ namespace {
 constexpr std::size_t every_pair_up_to = 16;
 // In a larger cluster, this many members are asked to ping each member.
 constexpr std::size_t helpers = 3;
-// No more lists are fetched once all of them together have this many bytes.
+// No more member lists are fetched once the fetched lists together have this many bytes.
 constexpr std::size_t answers_bytes_max = 128 * 1024 * 1024;
-// No more lists are fetched once all of them together have about this many entries.
+// No more member lists are fetched once the fetched lists together have about this many entries.
 constexpr std::size_t entries_max = 200'000;
 
 class Observer {
 public:
     explicit Observer(const ObserveOptions& options) : options_(options), frame_(options.frame) {
         seen_.uses_udp = !options.route.framing;
-        // TCP carries packets of any size, so there is no size to test.
+        // Test packet sizes only over UDP, because TCP carries packets of any size.
         seen_.packet_bytes = seen_.uses_udp ? options.packet_bytes : 0;
         seen_.timeout = options.timeout;
     }
@@ -150,14 +150,15 @@ private:
         note_rings_error(member, reply.rings_error);
     }
 
-    // Unreadable rings count only with dskit's transport; otherwise, the state may be any
-    // application's.
+    // Records that the member's application state cannot be read as dskit's hash rings. That is an
+    // error only with dskit's transport; otherwise, the state may belong to any application.
     void note_rings_error(ObservedMember& member, const std::string& error) const {
         if (options_.route.framing == transports::Framing::dskit && !error.empty())
             member.rings_error = error;
     }
 
-    // Tries paths and packet sizes, and listens to gossip, all at once.
+    // Runs these tests concurrently: asks members to ping each other, pings them with packets of
+    // several sizes, and listens to their gossip.
     void watch_members() {
         const auto end = std::chrono::steady_clock::now() + options_.watch;
         Tasks tasks;
@@ -177,15 +178,17 @@ private:
         run_all(io_, std::move(tasks));
     }
 
-    // Makes listen() go on until this task has ended.
+    // Runs `task` and counts it as a running test. listen() keeps pinging the members as long as
+    // any test is running.
     asio::awaitable<void> as_test(asio::awaitable<void> task) {
         ++running_tests_;
         co_await std::move(task);
         --running_tests_;
     }
 
-    // Whether the member answered only one of the ping and the request for its list, while the
-    // other timed out. The two were sent one after the other, so a pause may have hit just one.
+    // We have sent the member a ping and a request for its member list. Returns whether it answered
+    // one of them while the other timed out. They were sent one after the other, so a pause of the
+    // member's process may have hit just one.
     bool has_answered_only_once(const ObservedMember& member) const {
         if (member.answers_packets) return timed_out_streams_.contains(&member);
         return member.stream == StreamAnswer::understood && timed_out_pings_.contains(&member);
@@ -202,8 +205,9 @@ private:
         member.pace = Pace::late;
     }
 
-    // In a small cluster, every member is asked to ping every other. In a larger one, each is
-    // pinged by some others; the sample is in random order.
+    // Chooses which members we ask to ping which. In a small cluster, every member pings every
+    // other. In a larger cluster, each member is pinged by a few others; `seen_.members` is in
+    // random order.
     //
     // Pings carry gossip. Members are asked to ping only those that they list anyway, or else two
     // clusters would merge because the doctor looked at both.

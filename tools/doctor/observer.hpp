@@ -1,13 +1,16 @@
 // observe() looks at a running cluster from outside, without joining or changing it.
 //
-// It asks the targets for their members, then all of these, or a sample. Where the lists of members
-// or the application's state are large, only some members are asked for theirs.
+// It fetches the member lists of the targets, which are the addresses that the user has given. Then
+// it questions all listed members, or a sample of them. If the member lists or the application's
+// state are large, only some members are asked for their own list.
 //
-// Plain pings accompany the tests of sizes and paths, and connections that timed out are tried
-// again beside them. So the diagnosis can tell a slow member from a network that loses something.
+// While it tests packet sizes and the paths between members, it keeps sending plain pings, and
+// retries connections that timed out. So the diagnosis can tell a slow member from a network that
+// loses packets.
 //
-// Without UDP, it asks only over streams, so it tries no paths and hears no gossip.
-// probe/packet_socket.hpp says what a packet would cost the members.
+// If the cluster's transport has no UDP, it asks only over TCP streams, so it tests no paths
+// between members and hears no gossip. probe/packet_socket.hpp says what a packet would cost the
+// members.
 #pragma once
 
 #include "doctor/observations.hpp"

@@ -8,9 +8,10 @@ namespace memberlist::tools {
 
 namespace {
 
-// A member that pings another for us drops an answer that takes longer than its own probe timeout,
-// so we never see that it came. That timeout is 500 ms by default and 100 ms with Config::fast(),
-// and a fifth of it is left for the way between them. No member tells us its timeout.
+// When a member pings another at our request, it drops an answer that takes longer than its own
+// probe timeout, so we never see that answer. Members do not tell us their timeout. These limits
+// assume 500 ms, the default, and 100 ms, as with Config::fast(), less a fifth for the network
+// between the two members.
 constexpr std::chrono::milliseconds relayed_delay_max{400};
 constexpr std::chrono::milliseconds fast_relayed_delay_max{80};
 

@@ -13,7 +13,8 @@ namespace memberlist::tools {
 // Whether the member has failed to answer in time, although it has answered before or afterwards.
 inline bool is_unsteady(const ObservedMember& member) { return member.pace != Pace::steady; }
 
-// Whether the member's list timed out, and its slowness is enough to explain that.
+// Whether our request for the member's list timed out, and the member is slow enough to explain
+// that.
 bool pace_explains_stream(const Observations& seen, const ObservedMember& member);
 
 // Whether one of the path's two members is slow enough to explain a failed ping between them.
@@ -24,7 +25,7 @@ bool pace_explains_path(const Observations& seen, const ObservedPath& path);
 // empty text.
 std::string doubt_about_paths(const Observations& seen, const std::vector<std::string>& ends);
 
-// Appends a finding for each member that answered late, or whose pace kept a test from a result.
+// Appends a finding for each member that answered late, or was so slow that a test is inconclusive.
 void diagnose_pace(const Observations& seen, std::vector<Finding>& findings);
 
 }  // namespace memberlist::tools

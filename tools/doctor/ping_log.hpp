@@ -1,4 +1,5 @@
-// PingLog: tells late answers from lost ones, for the questions to one member.
+// PingLog records the pings ("questions") that the doctor sends to one member, so that late answers
+// can be told from lost ones.
 //
 // A question is remembered beyond its timeout, because a paused or overloaded member answers all
 // that waits in its socket once it runs again. Holds at most 1,024 questions. No I/O, no clock.

@@ -273,8 +273,8 @@ Finding about_member_without_udp(const Observations& seen, std::size_t index) {
                      "answers on our connections, but makes none to us for its packets",
                      "Run the doctor where members can dial it on any port, and with a certificate that they "
                      "accept. If theirs are valid only for servers, add --tls-verify-clients false.");
-    // A member that gives its list but no ack also gets the kind "no-way-back", because scripts
-    // rely on that kind, however the member was pinged.
+    // A member that sends its member list but does not acknowledge our ping also gets a finding of
+    // the kind "no-way-back". Scripts rely on that kind, however the member was pinged.
     if (member.stream == StreamAnswer::understood && !member.is_other_node)
         return about(member, Severity::warning, "no-way-back",
                      "answers on our connections, but not our pings",
@@ -418,7 +418,8 @@ void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
         const ObservedMember& member = seen.members[i];
         if (member.stream == StreamAnswer::too_large) continue;
         if (member.is_other_node && restarting.contains(member.address)) continue;
-        // If the member's slowness explains a silent stream, the finding `slow` reports it instead.
+        // If a TCP request timed out because the member is slow, the finding `slow` reports that
+        // instead.
         const bool is_stream_fine =
             member.stream == StreamAnswer::understood || pace_explains_stream(seen, member);
         const bool answers_us = is_stream_fine && (member.answers_packets || is_udp_blocked);

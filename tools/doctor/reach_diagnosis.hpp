@@ -1,4 +1,4 @@
-// The part of diagnose() about who answers whom.
+// The part of diagnose() that finds members that cannot be reached, by the doctor or by each other.
 #pragma once
 
 #include "doctor/diagnosis.hpp"

@@ -1,4 +1,4 @@
-// Findings as text for people, and as JSON for programs.
+// Formats the doctor's findings as text for people, and as JSON for programs.
 #pragma once
 
 #include "doctor/diagnosis.hpp"

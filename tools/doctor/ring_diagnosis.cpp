@@ -11,7 +11,8 @@ using Names = std::vector<std::string>;
 // The newest record of each instance, by the instance's id.
 using NewestInstances = std::map<std::string, const RingInstance*>;
 
-// By ring, the newest record of each instance that any member had at the beginning.
+// Returns, for each hash ring, the newest record of each instance among the copies of that ring
+// that the members had at the beginning of the check.
 std::map<std::string, NewestInstances> newest_instances(const Observations& seen) {
     const auto age_rank = [](const RingInstance& any) {
         return std::pair(any.heartbeat, any.state == RingInstance::left);
@@ -80,7 +81,8 @@ bool has_rings_on_several_hosts(const Observations& seen) {
     return ips.size() > 1;
 }
 
-// Gives one finding for each cause in one ring.
+// Examines one of dskit's hash rings. Adds one finding for each kind of fault, however many
+// instances have that fault.
 class RingDiagnosis {
 public:
     RingDiagnosis(const Observations& seen, const Hosts& hosts, const std::string& ring,
@@ -156,8 +158,9 @@ public:
                 advice);
     }
 
-    // Reports instances that stay in a state other than active. A ring does not record when a state
-    // began, so recently registered instances are skipped instead.
+    // Reports instances of the hash ring that stay in a state other than active throughout the
+    // check. A ring does not record when a state began, so instances that registered recently, and
+    // may still be starting, are skipped.
     void find_passing_states() {
         constexpr std::int64_t starting_seconds = 45;
         const Names ids = select([&](const std::string& id, const RingInstance& instance) {
@@ -223,9 +226,9 @@ private:
         return entry == ring->second.end() ? nullptr : &entry->second;
     }
 
-    // Whether a member's record `own` agrees with the newest record of an instance. A missing
-    // record equals one that has left. A somewhat older heartbeat is tolerated, because the latest
-    // may still be on its way.
+    // Whether a member's record `own` of a ring instance agrees with the newest record that any
+    // member has. A missing record counts as the state "left". A somewhat older heartbeat is
+    // tolerated, because the latest heartbeat may still be on its way.
     bool agrees(const RingInstance* own, const RingInstance& newest) const {
         const bool has_left = newest.state == RingInstance::left;
         if (own == nullptr) return has_left;
@@ -263,8 +266,8 @@ bool lists_only_itself(const ObservedMember& member) {
            });
 }
 
-// Reports a node that lists only itself. That is a fault only if its rings show that it has had
-// peers.
+// Reports a node that lists only itself as a live member. That is a fault only if its dskit hash
+// rings show that it has had peers.
 void diagnose_lone_member(const Observations& seen, const Hosts& hosts,
                           const std::map<std::string, NewestInstances>& rings,
                           std::vector<Finding>& findings) {
@@ -292,8 +295,8 @@ void diagnose_lone_member(const Observations& seen, const Hosts& hosts,
                    "dskit does so by itself."});
 }
 
-// Reports active partitions without an owner. A partition counts only if no member shows it as
-// owned or as not active, at the beginning or at the end.
+// Reports active partitions of a dskit ring that no instance owns. A partition is not reported if
+// any member shows it as owned or as not active, at the beginning or at the end of the check.
 void diagnose_partitions(const Observations& seen, std::vector<Finding>& findings) {
     std::map<std::string, std::map<std::int32_t, bool>> is_sound;
     for (const ObservedMember& member : seen.members) {
@@ -348,7 +351,7 @@ void diagnose_rings(const Observations& seen, std::vector<Finding>& findings) {
     if (rings.empty()) return;
     const Hosts hosts(seen);
     diagnose_lone_member(seen, hosts, rings, findings);
-    // The rings of a split cluster differ, too, so do not report that in addition to the split.
+    // If the cluster is split, its members' hash rings differ, too. Report only the split then.
     const bool is_split = std::ranges::count(findings, "views-differ", &Finding::kind) > 1;
     for (const auto& [ring, newest] : rings) {
         RingDiagnosis diagnosis(seen, hosts, ring, newest, findings);

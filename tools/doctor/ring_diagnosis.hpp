@@ -1,4 +1,5 @@
-// Findings about the hash rings of a dskit cluster.
+// The part of diagnose() that finds faults in the hash rings of a cluster that runs Grafana's
+// dskit.
 #pragma once
 
 #include "doctor/diagnosis.hpp"

@@ -19,7 +19,7 @@ constexpr std::uint32_t incarnation_high = 0xffff'0000U;
 // normal.
 constexpr std::uint32_t rise_tolerated = 1;
 
-// What is said about one name by all members whose lists we have.
+// What the member lists that we have fetched say about one member name.
 struct Opinions {
     // The members that list the name as alive or suspect, both at the beginning and at the end.
     std::vector<const ObservedMember*> seen_by;
@@ -100,8 +100,8 @@ std::vector<std::string> lacking_serf(const Observations& seen, const std::vecto
     return names;
 }
 
-// Returns the address of a member in `concerned` at which the cluster also lists a former name, as
-// after a restart under a new name.
+// Returns the address of a member in `concerned` if the cluster also lists another, outdated name
+// at that address, as after a restart under a new name.
 std::optional<SocketAddress> place_of_restart(const Observations& seen,
                                               const std::vector<std::string>& concerned) {
     std::set<SocketAddress> reused;
@@ -115,7 +115,8 @@ std::optional<SocketAddress> place_of_restart(const Observations& seen,
     return std::nullopt;
 }
 
-// Whether members of `missed` have pinged members of `blind` for us, and always got an answer.
+// Whether members of `missed` have pinged members of `blind` at our request, and always got an
+// answer. The members in `blind` are those whose member lists lack the members in `missed`.
 bool are_connected(const Observations& seen, const std::vector<std::string>& blind,
                    const std::vector<std::string>& missed) {
     bool has_path = false;
@@ -129,7 +130,8 @@ bool are_connected(const Observations& seen, const std::vector<std::string>& bli
     return has_path;
 }
 
-// The network gets the blame only if nothing else explains why the lists differ.
+// Returns the advice for members whose member lists differ. It blames the network only if nothing
+// else explains the difference.
 std::string advice_on_differences(const Observations& seen, const std::vector<std::string>& concerned,
                                   bool packets_pass) {
     if (const auto plain = lacking_serf(seen, concerned); !plain.empty()) return advice_to_use_serf(plain);
@@ -307,8 +309,9 @@ std::map<VersionKey, VersionGroup> group_by_version(const Observations& seen) {
     return groups;
 }
 
-// Formats versions, such as "protocol 2 (supported: 1 to 5)". Leaves out the protocol, or the
-// application, if all members have the same versions of it.
+// Formats a member's versions, such as "protocol 2 (supported: 1 to 5)". The versions of
+// memberlist's protocol and those of the application's protocol are each left out if they are the
+// same on all members.
 std::string versions_text(const ProtocolVersions& versions,
                           const std::map<VersionKey, VersionGroup>& groups) {
     const auto part = [](const char* what, int speaks, int least, int most) {

@@ -1,4 +1,4 @@
-// Asks the agents of members over HTTP for what only their hosts know.
+// Lets the doctor ask other members' agents over HTTP how many packets their hosts have dropped.
 #pragma once
 
 #include <vector>

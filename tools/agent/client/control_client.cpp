@@ -84,7 +84,7 @@ Result<int> send_request(const AgentAddress& agent, const Command& command, cons
     if (agent.http.empty()) return ask_agent_at(agent.socket, method, target, body, on_part);
     const auto socket = connect_over_tcp(agent.http);
     if (!socket) return socket.error();
-    // The connection is not encrypted, so the token goes only where it is needed.
+    // The connection is not encrypted, so send the bearer token only with commands that require it.
     const std::string token = command.changes || command.is_private ? agent.token : "";
     auto status = ask_agent_on({*socket, agent.http, agent.http, token}, method, target, body, on_part);
     if (!status && command.follow == nullptr) status.error().detail += "; is this the port of its --http?";
@@ -126,7 +126,8 @@ Result<Json> answer_of(const AgentAddress& agent, const Command& command, const 
 
 // Prints the data of server-sent events, a line each, until the agent ends.
 Result<void> print_stream(const AgentAddress& agent, const Command& command, const Json& arguments) {
-    // Text that is not printed yet. An error answer has no empty line, so it stays here whole.
+    // Text that is not printed yet. An empty line ends each server-sent event. An error answer has
+    // no empty line, so it stays in this buffer whole.
     std::string rest;
     return receive_answer(agent, command, arguments, rest, [&] {
         for (std::size_t end = rest.find("\n\n"); end != rest.npos; end = rest.find("\n\n")) {

@@ -1,4 +1,4 @@
-// Runs a command of the table for the command line: asks a running agent, and prints the answer.
+// Runs a command from the command line: sends it to a running agent, and prints the answer.
 #pragma once
 
 #include <CLI/CLI.hpp>

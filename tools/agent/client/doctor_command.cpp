@@ -217,7 +217,8 @@ int diagnose(DoctorOptions& options) {
     if (route->framing && options.observe.tests_way_back)
         tools::complain(program, tools::way_back_warning(*route->framing));
     options.observe.route = *route;
-    // During a change of labels, a member that accepts ours may answer with another.
+    // Accept answers with any label. While a cluster changes its label, a member may accept ours
+    // but answer with a different one.
     options.observe.frame.accept_any_label = true;
     options.observe.packet_bytes = options.packet_bytes.value_or(options.observe.packet_bytes);
     for (const std::string& list : std::exchange(options.observe.targets, {}))

@@ -194,7 +194,8 @@ const CLI::App* chosen_in(const CLI::App& app) {
 std::function<ExitCode()> add_subcommands(CLI::App& app) {
     const auto typed = std::make_shared<Typed>();
     app.require_subcommand(0, 1);
-    // If words are left over, the command is misspelled, and gets its own error instead.
+    // Refuse --json without a command. If unparsed words remain, the user has misspelled a command,
+    // which gets its own error instead.
     const auto refuse_json = [&app] {
         if (app.remaining_size() == 0) throw CLI::ValidationError("--json needs a command, such as members");
     };

@@ -48,7 +48,8 @@ std::function<Result<nlohmann::ordered_json>()> offer_cluster_access(const Membe
         if (!value.empty() && option.names_file()) value = std::filesystem::absolute(value, ignored);
         settings["tls"].push_back(to_base64(as_bytes(value)));
     }
-    // Certificates and lists of allowed sources seldom include loopback.
+    // Let the doctor connect over loopback only with the default transport and without a list of
+    // allowed sources, because TLS certificates and such lists seldom include loopback.
     const bool accepts_loopback = !route.framing && !config.allowed_sources;
     return [list, settings, socket, accepts_loopback, ring = config.keyring,
             seeds = config.seeds]() -> Result<nlohmann::ordered_json> {
@@ -87,7 +88,7 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         access.route.framing = *framing;
         access.route.tls.verifies_clients = fields.value("tls_verify_clients", true);
         access.route.tls.verifies_names = fields.value("tls_verify_names", true);
-        // An older agent sends fewer TLS options than we know.
+        // An agent of an older version may send fewer TLS options than this version knows.
         const std::size_t files = access.route.framing ? fields.at("tls").size() : 0;
         for (std::size_t i = 0; i < std::min(files, tools::tls_options.size()); ++i) {
             const auto value = parse_base64(fields.at("tls").at(i).get<std::string>());

@@ -109,7 +109,8 @@ struct Command {
     std::vector<RpcCommand> rpc = {};
 
     // --- on the command line ---
-    /// The parsers other than `arguments` define their own options and subcommands.
+    /// How the command line is parsed. With Parser::arguments, the options come from `arguments`;
+    /// the other parsers define their own options and subcommands.
     Parser parser = Parser::arguments;
     /// Set instead of `run` if the command runs in the client instead of the agent. Prints its own
     /// lines.
@@ -140,7 +141,7 @@ std::string help_with(Needs needs, std::string_view help);
 
 // Checks `arguments`, a JSON object, and calls `command.run`.
 // Errors:
-// - `invalid_argument`: the detail names the argument and says what is allowed, or names --serf.
+// - `invalid_argument`: the message names the argument and says what is allowed, or names --serf.
 // - Any error of the command.
 Result<Json> run(const Command& command, CommandContext& node, const Json& arguments);
 

@@ -62,8 +62,8 @@ Result<bool> KeyRotation::advance() {
     return remove_old_keys();
 }
 
-// Works in rounds, because a member with many keys lists only some of them. Its other keys appear
-// once the listed ones are removed.
+// Lists and removes the old keys repeatedly, because a member with many keys lists only some of
+// them. Its other keys appear once the listed ones are removed.
 Result<bool> KeyRotation::remove_old_keys() {
     constexpr int rounds_max = 16;
     for (int round = 0; round < rounds_max; ++round) {
@@ -76,8 +76,9 @@ Result<bool> KeyRotation::remove_old_keys() {
     return false;
 }
 
-// Asks up to three times, because some answers may be lost each time. Returns all keys that any
-// member has named; `missing` has the members that have never answered.
+// Asks all members for their keys, up to three times, because some answers may be lost each time.
+// Returns all keys that any member has named; the result's field `missing` has the members that
+// have never answered.
 Result<Json> KeyRotation::list_all_keys() const {
     auto all = call_("keys", Json::object());
     for (int again = 0; again < 2 && all && all->contains("missing"); ++again) {

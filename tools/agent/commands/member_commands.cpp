@@ -40,7 +40,8 @@ Departures departures_of(const CommandContext& node) {
 
 using FindMembers = std::function<Result<std::vector<serf::Member>>(const serf::MemberExpressions&)>;
 
-// Lists the members of a Serf node, ours or another. `name`: the expression for their names.
+// Lists the members of a Serf node, which is either this agent's or one that is asked over the RPC.
+// `name` is a regular expression that the members' names must match.
 Result<Json> serf_entries(const FindMembers& find, const std::string& name, const Json& arguments,
                           const Departures& gone = {}) {
     const auto tags = parse_pairs(texts_in(arguments, "tag"), "NAME=EXPRESSION");

@@ -11,8 +11,9 @@ namespace memberlist::agent {
 
 namespace {
 
-// The command `query` holds a thread until its time is over, even if the client has gone. The limit
-// is also shorter than our client waits for an answer.
+// Limits a query's timeout, because the command `query` holds a thread until the timeout, even if
+// the client has gone. The limit is also shorter than the time that our command-line client waits
+// for an answer.
 constexpr std::chrono::seconds query_timeout_max{50};
 
 Result<serf::QueryOptions> query_options_in(const Json& arguments, std::uint8_t relays_max) {

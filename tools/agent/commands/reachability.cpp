@@ -210,7 +210,8 @@ std::string shown_name(const Json& name) {
     return tools::readable_text(name.get<std::string>(), name_bytes_shown);
 }
 
-// `arrives`: whether UDP packets are known to arrive, although no answer comes back.
+// Returns the text of the table cell for the pings from one member to another. `arrives` is whether
+// UDP packets are known to arrive, although no answer comes back.
 std::string cell_of(const Json& record, bool arrives) {
     const auto fails = [&](const char* way) { return record.at(way) == false; };
     if (record.at("udp").is_null()) return "?";

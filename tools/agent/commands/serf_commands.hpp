@@ -1,4 +1,4 @@
-// What the commands of all subjects need for an agent that runs with --serf.
+// Helpers that the agent's commands share for working with a Serf node (--serf).
 #pragma once
 
 #include <map>

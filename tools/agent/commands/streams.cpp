@@ -11,10 +11,11 @@ namespace memberlist::agent {
 
 namespace {
 
-// Events are sent together up to this size, because a message costs more than an event.
+// Events are batched up to this size, because sending a piece of the HTTP stream costs more than an
+// event in it.
 constexpr std::size_t usual_message_bytes = 16 * 1024;
 
-// Turns each line into a message.
+// Formats each line as a server-sent event.
 std::string as_messages(const std::string& lines) {
     std::istringstream input(lines);
     std::string text;
@@ -22,7 +23,8 @@ std::string as_messages(const std::string& lines) {
     return text;
 }
 
-// Reads the events for one follower.
+// Reads the events for one client that follows the event feed: first the earlier events, then the
+// new ones.
 class EventReader {
 public:
     explicit EventReader(std::shared_ptr<EventFeed::Follower> follower) : follower_(std::move(follower)) {}

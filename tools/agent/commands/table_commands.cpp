@@ -28,7 +28,7 @@ std::vector<std::string> print_tables(const Json& answer) {
     Json brief = answer;
     for (Json& table : brief.at("tables")) {
         table.erase("first_entries");
-        // Left out of the text form, because scripts rely on its columns.
+        // Leave `caught_up` out of the text output, because scripts rely on the existing columns.
         table.erase("caught_up");
     }
     return answer_lines(brief);
@@ -151,7 +151,8 @@ constexpr Argument mark_existing{"mark", Arg::flag,
 
 }  // namespace
 
-// Reading may open a table, so it needs the same permission as writing.
+// Commands that read a table need the same permission as those that write, because reading may open
+// the table.
 std::vector<Command> table_commands() {
     return {
         {.name = "table", .help = "List the open tables", .run = describe_tables, .print = print_tables},

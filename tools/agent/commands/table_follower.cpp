@@ -50,8 +50,9 @@ std::string TableFollower::next() {
 }
 
 void TableFollower::collect_changes() {
-    // A table does not call its watchers when it catches up. This check still runs in time, because
-    // the server polls a quiet stream whenever it checks its clients.
+    // A table does not call its watchers when it has caught up with the other members, so poll for
+    // that. This is prompt enough, because the HTTP server calls next() on a quiet stream whenever
+    // it checks its clients.
     if (mark_ == Mark::awaits_catch_up && table_->is_caught_up()) {
         mark_ = Mark::follows_unsent;
         // Force a new snapshot: only one taken from now on is complete, and the watch's callback

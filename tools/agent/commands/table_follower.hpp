@@ -1,7 +1,9 @@
-// TableFollower: the stream of `table watch` for one client.
+// TableFollower produces the stream of changes that one client of the command `table watch`
+// receives.
 //
-// It compares snapshots when its client is ready for more, so a slow client loses nothing, and at
-// most one difference waits for it. One thread at a time may call it.
+// Whenever the client is ready for more, it compares a new snapshot of the table with the previous
+// one. So a slow client loses nothing, and only the changes between two snapshots are ever queued.
+// One thread at a time may call it.
 #pragma once
 
 #include <atomic>
@@ -20,11 +22,12 @@ Json entry_json(const TableChange& change);
 class TableFollower {
 public:
     struct Options {
-        std::string key;          ///< The only key to follow; empty means all keys.
-        bool wants_mark = false;  ///< Whether to mark the end of the existing entries.
+        std::string key;  ///< The only key to follow; empty means all keys.
+        /// Whether to send the event `caught_up` once the client has all existing entries.
+        bool wants_mark = false;
     };
 
-    // `feed` wakes the server, and must outlive this object.
+    // When the table changes, `feed` is used to wake the HTTP server. It must outlive this object.
     TableFollower(AgentTables::Lease table, Options options, EventFeed& feed);
 
     // Returns the next server-sent events, or an empty text if there are none yet.

@@ -17,7 +17,8 @@ constexpr std::size_t overview_text_bytes = 200;
 // Limits a search's filter, because each of its words costs a pass over all entries.
 constexpr std::size_t search_bytes_max = 256;
 
-// Looks only at the bytes that the overview shows, so that a reader can see why an entry matches.
+// Returns the text of an entry that a search looks at: only the bytes that the overview shows, so
+// that a reader can see why the entry matches.
 std::string searched_text(const TableEntry& entry) {
     std::string text;
     for (const std::string* field : {&entry.member, &entry.key, &entry.value})

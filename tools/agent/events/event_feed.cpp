@@ -41,7 +41,7 @@ std::string with_exact_payload(std::string line, BytesView payload) {
     return line.insert(line.rfind('}'), R"(,"payload_base64":")" + to_base64(payload) + '"');
 }
 
-// An event without an id, because it concerns only one client.
+// Formats a server-sent event that concerns only one client, and therefore has no id.
 std::string notice(const char* event, const Json& fields) {
     return "data: " + event_line(feed_style, std::chrono::system_clock::now(), event, fields) + "\n";
 }
@@ -192,7 +192,8 @@ void EventFeed::on_event(const Event& event, std::size_t members) {
             });
 }
 
-// A follower may have to answer a query, so it gets the whole payload.
+// Payloads of Serf's events are never cut, because a client that follows events may have to answer
+// a query.
 void EventFeed::on_event(const serf::Event& event, std::size_t members) {
     const Bytes* payload = nullptr;
     if (const auto* user = std::get_if<serf::UserEvent>(&event)) payload = &user->payload;

@@ -1,4 +1,5 @@
-// Serf's events as lines of the agent's output; see event_lines.hpp.
+// Converts Serf's events into the fields of the agent's output lines; event_lines.hpp formats the
+// lines.
 #pragma once
 
 #include <utility>

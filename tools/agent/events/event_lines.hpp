@@ -1,5 +1,5 @@
-// The lines that report events, as text or JSON. docs/agent.md defines the format, which
-// go-peer shares. Thread-safe.
+// Formats events as lines of text or JSON. docs/agent.md defines the format, which go-peer, the Go
+// program of our interoperability tests, also prints. Thread-safe.
 #pragma once
 
 #include <nlohmann/json.hpp>

@@ -79,8 +79,9 @@ void EventPrinter::print(const Event& event, std::size_t members) {
 
 void EventPrinter::print(const TopicMessage& message) { print_message("topic", message); }
 
-// One packet can bring hundreds of short messages. The output thread formats these, so that the
-// node can go on. A long payload is formatted at once, because little of it is shown.
+// Leaves the formatting of short messages to the output thread, so that the node can go on: one
+// packet can bring hundreds of them. A message with a long payload is formatted at once instead of
+// being queued whole, because little of the payload is shown.
 template <typename Message>
 void EventPrinter::print_message(const char* event, const Message& message) {
     if (message.payload.size() > style_.payload_bytes) return write(event, message_fields(message, style_));

@@ -78,7 +78,8 @@ std::optional<std::string_view> HttpRequest::host() const {
     if (authority) return *authority;
     const auto count = std::count_if(fields.begin(), fields.end(), IsCalled{"Host"});
     if (count == 0) return std::nullopt;
-    // RFC 9112, 3.3: an empty field leaves the name to the server. Browsers never send one.
+    // An empty Host header lets the server choose the host name (RFC 9112, 3.3). Browsers never
+    // send an empty one.
     if (count == 1 && field("Host").empty()) return "localhost";
     return only_field("Host");
 }

@@ -12,7 +12,8 @@
 
 namespace memberlist::agent {
 
-// Fills an HttpRequest. Beast's own parser would also store any number of fields behind the body.
+// Parses a request into an HttpRequest. Beast's own parser is not used, because it would store any
+// number of trailer fields after the body.
 class RequestParser final : public boost::beast::http::basic_parser<true> {
 public:
     // Generous, because browsers may send cookies.

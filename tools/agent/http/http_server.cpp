@@ -36,7 +36,8 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options,
     const SocketAddress address = bound_address(*socket);
     const AccessRules rules{
         .hosts = options.hosts, .token = options.token, .is_loopback = address.ip.is_loopback()};
-    // An eighth of the client slots is always left for commands and for monitoring.
+    // Clients that follow streams get at most half of the client slots, and those that list members
+    // three eighths. So an eighth is always left for other commands and for monitoring.
     const int clients = options.clients_max;
     auto server = serve(
         std::move(*socket), std::move(node),

@@ -146,7 +146,8 @@ void Session::on_head(error_code error, std::size_t) {
                               error != http::error::end_of_stream && error != http::error::partial_message;
     if ((error && !is_malformed) || !socket_.is_open()) return;
     has_body_ = !parser_.is_done();
-    // A body that is too large is reported only to a client that passes the check.
+    // If the body is too large, still run the access check, so that only a client that passes it is
+    // told about the size.
     if (error && error != http::error::body_limit) {
         request_ = {.fault = parser_.refusal_for(error)};
     } else if (options_.check) {
@@ -177,7 +178,8 @@ void Session::on_body(error_code error, std::size_t) {
     respond();
 }
 
-// Returns false if the system has no thread left. The command then delays the other clients.
+// Starts a thread that computes the response. Returns false if the system has no thread left; the
+// caller then computes the response on the server's thread, which delays the other clients.
 bool Session::start_command() {
     try {
         command_ = std::jthread([this] {
@@ -293,7 +295,7 @@ private:
     using Listener = io::posix::basic_stream_descriptor<Executor>;
     using Timer = io::basic_waitable_timer<Clock, io::wait_traits<Clock>, Executor>;
 
-    // Makes the next step check all sessions.
+    // Wakes the event loop, and makes the next step() check all sessions.
     void interrupt() {
         try {
             if (!is_interrupted_.exchange(true)) io::post(io_, [this] { due_ = Time::min(); });

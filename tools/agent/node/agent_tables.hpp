@@ -15,7 +15,8 @@ public:
     using Tables = std::map<std::string, Table>;
     // Keeps a table from being closed to make room for another.
     using Lease = std::shared_ptr<Table>;
-    // Counts as a running search for as long as it is held.
+    // While a Permit is held, it counts toward the limit on concurrent table searches,
+    // `searches_max`.
     using Permit = std::shared_ptr<void>;
     // The limit on open tables. Each open table costs a request per probe interval.
     static constexpr std::size_t tables_max = 256;

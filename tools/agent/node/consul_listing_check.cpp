@@ -10,7 +10,8 @@ namespace memberlist::agent {
 
 namespace {
 
-// The pause between the first questions, while the servers do not list us.
+// The pause between the first few checks, as long as Consul's servers do not list this node as a
+// member.
 constexpr std::chrono::seconds unlisted_pause{5};
 constexpr std::size_t quick_looks = 12;
 constexpr Duration unlisted_pause_max = std::chrono::minutes(10);
@@ -57,7 +58,8 @@ std::optional<bool> ConsulListingCheck::is_listed() {
 }
 
 Duration ConsulListingCheck::look(const std::stop_token& stop) {
-    // The servers get at most ten questions a minute, however many clients there are.
+    // The pause between checks grows with the cluster, so that the listed clients together
+    // ask Consul's servers at most ten times a minute.
     const std::size_t members = serf_.memberlist().member_count();
     const Duration later_pause =
         std::chrono::seconds(6) * std::max<std::int64_t>(10, static_cast<std::int64_t>(members));

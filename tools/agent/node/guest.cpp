@@ -11,8 +11,8 @@ bool Guest::should_relay(BytesView message) {
     const bool is_alertmanagers = tools::is_alertmanager_message(message);
     if (is_alertmanagers) on_alertmanager();
     if (relays_) return *relays_;
-    // A packet does not show whether its message is gossip or was sent directly, so the log line
-    // says "if".
+    // Tell the user once about --relay. The hint is conditional, because a packet does not show
+    // whether its message is gossip or was sent to us directly.
     if (!is_in_alertmanager_ && !std::exchange(has_named_option_, true))
         log_.info(
             "application messages arrive in packets, and this agent does not pass them on; if the "
@@ -26,7 +26,8 @@ void Guest::on_state(BytesView state) {
 
 void Guest::on_event(const Memberlist& node, const Event& event) {
     if (!node_) node_ = node;
-    // Large messages come over streams, which should_relay() does not see.
+    // Look for Alertmanager's messages here, too: large ones come over TCP streams, which
+    // should_relay() does not see.
     const auto* const message = std::get_if<UserMessage>(&event);
     if (message != nullptr && tools::is_alertmanager_message(message->payload)) on_alertmanager();
     if (is_in_alertmanager_ && std::holds_alternative<NodeJoined>(event)) check_name_soon(node);

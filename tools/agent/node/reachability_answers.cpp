@@ -53,9 +53,10 @@ public:
     Round(const Round&) = delete;
     Round& operator=(const Round&) = delete;
 
-    // Asks the members that did not answer over UDP for an acknowledgement. The request is
-    // gossiped, so it reaches them through other members, too, but the acknowledgement comes
-    // directly. If it arrives, only the packets from us to them are lost.
+    // Sends a Serf query that asks for an acknowledgement from the members that did not answer our
+    // UDP ping. The query is gossiped, so it reaches them through other members, too, but the
+    // acknowledgement comes directly. If it arrives, only the packets from us to that member are
+    // lost.
     static void listen(const std::shared_ptr<Round>& round) {
         constexpr std::chrono::milliseconds timeout{1'500};
         std::vector<std::string> silent;
@@ -96,8 +97,8 @@ bool ReachabilityAnswers::handle(const serf::Serf& serf, const serf::Event& even
                  " at a time");
         return true;
     }
-    // Use a fixed timeout: with --profile wan, the node's probe timeout is longer than the asking
-    // member waits.
+    // Ping with a fixed timeout instead of the node's probe timeout. With --profile wan, the probe
+    // timeout is longer than the query's sender waits for our answer.
     constexpr std::chrono::seconds ping_timeout{1};
     const auto round = std::make_shared<Round>(serf, *query, running_);
     for (std::size_t i = 0; i < round->names.size(); ++i) {

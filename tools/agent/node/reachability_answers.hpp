@@ -9,10 +9,10 @@
 
 namespace memberlist::agent {
 
-// The question is a query of this name. Its data is an array, in msgpack, of the names of the
-// members to ping. The answer has one character for each, or '?' if it was not pinged: the sum of 1
-// (answered over UDP), 2 (answered over TCP) and 4 (gave no answer over UDP, but its own packets
-// arrive).
+// The name of the Serf query that asks an agent to ping members. Its data is a msgpack array of the
+// members' names. The answer has one character per member: '?' if the member was not pinged, or
+// else a digit that is the sum of 1 (answered over UDP), 2 (answered over TCP) and 4 (gave no
+// answer over UDP, but its own packets arrive).
 constexpr std::string_view reachability_question = "memberlist-reachability";
 constexpr std::size_t reachability_members_max = 64;
 constexpr char answers_packets = 1;

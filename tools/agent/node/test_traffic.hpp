@@ -1,4 +1,4 @@
-// The traffic and the refusals that the agent's options for testing turn on.
+// Implements the agent's options for testing: sends test messages periodically, and refuses joins.
 #pragma once
 
 #include <stop_token>

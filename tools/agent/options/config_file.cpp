@@ -98,7 +98,8 @@ std::vector<std::string> values_for(const OptionRow& option, const toml::key& ke
         values.push_back(text_of(value));
     }
     if (!option.is_switch() || values.empty()) return values;
-    // A switch that is false is left out, because it would still exclude other options.
+    // Return no value for a switch that is false. Otherwise, it would count as given, and conflict
+    // with the options that it excludes.
     const std::optional<bool> is_set = tools::read_switch(values.front());
     if (values.size() > 1 || !is_set)
         throw error_at(value.source(), "'" + std::string(key.str()) + "' must be true or false");

@@ -276,8 +276,9 @@ Result<void> apply_consul(Options& options) {
     if (!options.is_given("reconnect_timeout")) options.serf.reconnect_timeout = preset->reconnect_timeout;
     if (!options.is_given("serf-protocol")) options.serf.protocol = preset->protocol;
     for (const auto& [name, value] : preset->tags) {
-        // With --tags-file, Consul's tags may be present already: the file holds all tags from
-        // before the restart.
+        // Refuse a tag from the user if --consul sets a tag of that name itself. With --tags-file,
+        // overwrite the tag instead: the agent has saved all its tags in that file before the
+        // restart, including those that --consul had set.
         if (options.serf.tags_file.empty() && options.serf.tags.contains(name))
             return refused("sets the tag '" + name + "' itself; leave it out");
         options.serf.tags.insert_or_assign(name, value);

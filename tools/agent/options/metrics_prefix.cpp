@@ -22,7 +22,7 @@ Result<std::string> parse_metrics_prefix(const std::string& text) {
 }
 
 std::string with_metrics_prefix(std::string_view text, std::string_view prefix) {
-    // "# TYPE " has the same length.
+    // In a comment line, the metric's name follows "# HELP " or "# TYPE ", which are equally long.
     constexpr std::size_t keyword_bytes = std::string_view("# HELP ").size();
     std::string result;
     while (!text.empty()) {

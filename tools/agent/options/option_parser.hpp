@@ -1,5 +1,6 @@
-// Where the agent's options meet CLI11, which splits the command line into flags and values, and
-// prints the help. What the values mean is decided without it: see option_sources.hpp.
+// Registers the agent's options with the library CLI11, which splits the command line into flags
+// and values, and prints the help. The values are interpreted without CLI11: see
+// option_sources.hpp.
 #pragma once
 
 #include <functional>

@@ -53,7 +53,7 @@ struct OptionRow {
 
 using OptionRows = std::vector<OptionRow>;
 
-// The rows of each subject.
+// Each of these functions returns the definitions of one group of options.
 OptionRows source_options();
 OptionRows address_options();
 OptionRows node_options();

@@ -217,7 +217,8 @@ Result<Options> reread_config(const ConfigSources& sources) {
     for (const std::string& file : skipped) complain(skipped_file_warning(file));
     std::erase_if(*from_files, [](const ConfigEntry& entry) { return !is_reloaded(entry); });
     GivenOptions given = merged(*from_files, sources.typed, sources.has_serf_defaults);
-    // --tag and --event-handler are refused without --serf.
+    // Pretend that --serf was given, because table.read() would otherwise refuse --tag and
+    // --event-handler.
     given.replace({"--serf", {"true"}, "--serf"});
     return table.read(given, {});
 }

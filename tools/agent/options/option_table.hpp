@@ -1,4 +1,5 @@
-// OptionTable: the rows of all options, and how given texts become Options.
+// OptionTable holds the definition (OptionRow) of every option of the agent, and parses the values
+// that the user has given into Options.
 #pragma once
 
 #include "agent/options/option_row.hpp"
@@ -14,8 +15,9 @@ public:
     // Finds an option by any of its names, written with the dashes. Returns null if there is none.
     const OptionRow* find(const std::string& name) const;
 
-    // Reads each value, checks what the options need and exclude, and fills in what follows from
-    // them. An error begins with the origin of the option at fault. Error: `invalid_argument`.
+    // Parses each given value, checks which options require or exclude each other, and fills in
+    // derived values. An error's message begins with where the faulty option was set, such as a
+    // flag or a file. Error: `invalid_argument`.
     Result<Options> read(const GivenOptions& given, ConfigSources sources) const;
 
 private:

@@ -31,7 +31,8 @@ Result<void> bind_to_interface(Options& options) {
     return {};
 }
 
-// Options that were given take precedence over the preset.
+// Checks --own-cluster and applies its preset, Config::own_cluster(). Options that the user has
+// given take precedence over the preset.
 Result<void> complete_own_cluster(Options& options) {
     Config& config = options.config;
     if ((options.is_own_cluster || config.has_own_key) &&

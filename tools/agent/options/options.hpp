@@ -1,4 +1,5 @@
-// What the options of memberlist-agent have set. They are checked before anything is opened.
+// Options holds the parsed options of memberlist-agent. They are checked before the agent opens
+// anything.
 #pragma once
 
 #include <map>

@@ -48,7 +48,7 @@ std::string as_true_or_false(const std::string& text) {
     return lower == "0" || lower == "f" || lower == "false" ? "false" : text;
 }
 
-// Collects the arguments, in our spelling, into which Serf's flags are translated.
+// Translates Serf's command-line flags into our own options, and collects the resulting arguments.
 class TranslatedFlags {
 public:
     std::vector<std::string> arguments;
@@ -72,8 +72,9 @@ public:
         } else if (setting.option.empty()) {
             if (!setting.is_unset_by(value)) arguments.push_back(option + '=' + std::string(setting.flag));
         } else if (flag.has_two_dashes && value.empty() && setting.supplies_key()) {
-            // With two dashes, this is our own option, which refuses an empty value. Pass it as two
-            // words, so that a later use of the flag does not erase it.
+            // An option for a secret key, typed with two dashes, is ours instead of Serf's, and our
+            // parser must refuse its empty value. Pass the option and the value as separate
+            // arguments, because the branch below erases "OPTION=..." if the flag is repeated.
             arguments.insert(arguments.end(), {option, value});
         } else {
             // If a flag is repeated, only its last use counts.
@@ -119,8 +120,9 @@ std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
         // With two dashes, --protocol always means memberlist's protocol version, because programs
         // rely on that.
         const bool is_serfs = setting != nullptr && (!is_ours || (is_agent && flag.name != "protocol"));
-        // Whether the next word can be this flag's value. A known flag cannot, except after one of
-        // our own options without the word `agent`, whose value may look like a flag of Serf.
+        // Whether the next word can be this flag's value. A word that is itself a known flag
+        // cannot. The exception is a word after one of our own options on a command line that does
+        // not begin with `agent`: that option's value may look like a flag of Serf.
         const bool has_next =
             !flag.value && next != arguments.end() && !((is_serfs || is_agent) && is_a_flag(ours, *next));
         if (is_serfs) {

@@ -1,4 +1,4 @@
-// The options that are made from the library's tables of settings.
+// Generates a command-line option for each row in the library's tables of settings.
 #include <utility>
 
 #include "agent/options/option_row.hpp"
@@ -127,8 +127,8 @@ OptionRows setting_options() {
         rows.push_back(option_of(row, flag_of("table-" + std::string(row.name))));
     for (const Setting<serf::Config>& row : settings::of_serf) {
         rows.push_back(option_of(row, flag_of(row.name)));
-        // Serf's protocol version gets only its alternative name, because --protocol is
-        // memberlist's.
+        // The option for Serf's protocol version gets only the setting's alternative name, because
+        // --protocol already sets memberlist's protocol version.
         if (row.name == "protocol") rows.back().names = flag_of(row.flag.name);
         rows.back().rules.needs = "--serf";
     }

@@ -8,7 +8,8 @@ namespace memberlist::agent {
 namespace {
 
 Result<std::string> read_stream_file(const std::string& path) {
-    // Leaves room within the 20 MiB that a peer accepts on an encrypted stream.
+    // Read at most 16 MiB, so that the message stays below the 20 MiB that a peer accepts on an
+    // encrypted stream.
     return read_file(path, 16 * 1024 * 1024);
 }
 

@@ -1,5 +1,5 @@
-// The RPC commands that need no state of the connection come from the table of commands. The
-// others are in rpc_session.hpp.
+// Looks up the commands of Serf's RPC in the agent's command table. Commands that need the state of
+// a connection are in rpc_session.hpp instead.
 #pragma once
 
 #include <functional>

@@ -133,7 +133,8 @@ void RpcConnection::end_session() {
 
 void RpcConnection::write() {
     if (is_writing_ || has_sent_all_) return;
-    // Read this before collecting messages, or else a last message could be missed.
+    // Check for closing before collecting messages, or else a message that is queued just before
+    // the close could be missed.
     const bool is_closed = output_->is_closed();
     if (unsent_.empty()) collect_messages();
     if (unsent_.empty()) {

@@ -25,8 +25,8 @@ public:
     // metrics and the admission policy in `options.config`.
     explicit AgentProcess(Options& options);
 
-    // Passes an event of memberlist or Serf to all that report or track events. `members` is how
-    // many members this node lists after the event.
+    // Passes an event of memberlist or Serf to the readiness check, the printer, the event feed and
+    // the peer observations. `members` is how many members this node lists after the event.
     template <class AnyEvent>
     void report(const AnyEvent& event, std::size_t members) {
         readiness.on_event(event, members);
@@ -49,7 +49,8 @@ public:
     PeerList peer_list;
 
 private:
-    // Whether the seeds have led only to this node, which is no failure. Says so once in the log.
+    // Whether a join has found that all seeds are this node itself, which is no failure. Logs that
+    // once.
     bool is_own_seed(const SeedsTried* tried);
 
     const Logger log_;

@@ -52,8 +52,8 @@ std::shared_ptr<StopRequest> start_log_and_signals(Options& options, const std::
         [&level, print = error_log(options.log_format, options.config.name)](const LogRecord& record) {
             if (record.level >= level) print(record);
         };
-    // A node's log level cannot change, but SIGHUP may lower ours. So let the node log from debug,
-    // the lowest level that it uses, and filter in the sink above.
+    // A running node's log level cannot change, but a reload on SIGHUP may lower the agent's. So
+    // let the node log from debug, the lowest level that it uses, and filter in the sink above.
     if (!options.sources.paths.empty())
         options.config.log_level = std::min(options.config.log_level, LogLevel::debug);
     block_stop_signals();

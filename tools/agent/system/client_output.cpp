@@ -7,7 +7,8 @@ namespace memberlist::agent {
 namespace {
 
 constexpr std::size_t answers_max = 16;
-// Applies separately to the queued answers and to the queued records.
+// The limit on bytes queued for one client. It applies separately to answers to requests, and to
+// the records of streams such as events and log lines.
 constexpr std::size_t client_bytes_max = 1024 * 1024;
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace memberlist::agent {
 class ClientOutput {
 public:
     static constexpr std::chrono::seconds usual_patience{3};
-    // Go's agent queues as many records for each stream.
+    // The default limit on queued stream records. Go's agent has the same limit for each stream.
     static constexpr std::size_t usual_records_max = 512;
 
     ClientOutput() = default;

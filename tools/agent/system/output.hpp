@@ -1,4 +1,4 @@
-// What the agent tells the process that started it: the form of its lines, and its exit code.
+// Defines the formats of the agent's output lines, and the agent's exit codes.
 #pragma once
 
 namespace memberlist::agent {

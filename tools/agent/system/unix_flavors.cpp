@@ -141,8 +141,8 @@ void bound_stacks() {
 
 void return_free_memory() {
     constexpr std::size_t free_bytes_max = 256 * 1024;
-    // mallinfo2() still counts memory that was returned to the system as free, so track that
-    // amount.
+    // mallinfo2() counts memory as free even after malloc_trim() has returned it to the system. So
+    // remember how much was returned, and trim only if much more has become free.
     static std::size_t returned = 0;
     const std::size_t free = ::mallinfo2().fordblks;
     returned = std::min(returned, free);

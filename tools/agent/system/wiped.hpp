@@ -17,7 +17,7 @@ namespace memberlist::agent {
 
 inline void wipe(std::string& secret) { OPENSSL_cleanse(secret.data(), secret.size()); }
 inline void wipe(Bytes& secret) {
-    // A vector that was moved from is empty, too.
+    // Skip an empty vector, such as one that was moved from.
     if (!secret.empty()) OPENSSL_cleanse(secret.data(), secret.size());
 }
 inline void wipe(std::vector<Bytes>& secrets) {
