@@ -1,4 +1,5 @@
-// What a watch does with one answer. No I/O and no state.
+// judge() decides what a watch of a Consul service does with one answer: publish its list of
+// instances, ask again more strictly, or change the server. No I/O and no state.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +12,8 @@ struct Query {
         /// Names no consistency mode. The leader answers, unless the operator has set
         /// `discovery_max_stale`; then a server answers from its own copy.
         plain,
-        /// The leader answers at once. A new one does so while it still replays its log, and then
-        /// shows the past.
+        /// The leader answers at once. A new leader does so even while it still replays its log,
+        /// and may then return an outdated list.
         to_leader,
         /// The leader answers once it has replayed its log, and has asked a quorum whether it still
         /// leads (Consul: agent/consul/rpc.go ConsistentRead). That costs the servers more.
@@ -31,7 +32,7 @@ struct Query {
 
 // What judge() needs to know of an answer that holds a list of instances.
 struct Listing {
-    // Who has answered, according to the HTTP headers. That matters only for a plain query.
+    // Who has answered, according to the HTTP headers. The source matters only for a plain query.
     enum class Source : std::uint8_t { leader, copy, copy_without_leader };
 
     std::uint64_t index = 0;
@@ -44,15 +45,16 @@ enum class Judgment : std::uint8_t {
     publish_allowed,      ///< A server's copy, on which the operator lets programs rely.
     publish_unconfirmed,  ///< A server's copy, published for lack of anything better.
     ask_leader,           ///< The answer does not prove that the list is current.
-    ask_consistent,       ///< The answer may show the past, and so may the leader's next one.
+    ask_consistent,       ///< The answer may be outdated, and so may the leader's next answer.
     fail_over,            ///< The request has failed, and the next one chooses its server anew.
 };
 
 constexpr Judgment judge(const Query& query, const std::optional<Listing>& listing) {
     using enum Judgment;
     if (!listing) return fail_over;
-    // A server that is loading its catalog says "none", or has an older index than we do. After a
-    // restore, a stream can even repeat an old "none" with a higher index.
+    // A server that is loading its catalog returns an empty list, or has an older index than we do.
+    // After a restore from a snapshot, a blocking query can even repeat an old empty list with a
+    // higher index.
     const bool may_show_past = listing->is_empty || listing->index < query.index;
     switch (query.kind) {
         case Query::Kind::plain: {

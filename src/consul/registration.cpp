@@ -1,4 +1,4 @@
-// The thread behind register_services().
+// Implements register_services(): a thread that keeps our services registered in Consul's catalog.
 
 #include "base/fork.hpp"
 #include "base/local_services.hpp"
@@ -74,8 +74,8 @@ public:
         return set;
     }
 
-    // The node learns the new tags under the lock, so it filters events by them before Consul shows
-    // them.
+    // The node gets the service's new tags while we hold the lock, so it already filters Consul's
+    // events by those tags when the catalog begins to show them.
     Result<void> update(const ConsulService& service) {
         const std::lock_guard lock(mutex_);
         if (auto updated = registrar_.update(service); !updated) return updated;
@@ -107,7 +107,7 @@ private:
                 .incarnation = list.local_node().incarnation};
     }
 
-    // Returns whether to go on.
+    // Performs the registrar's next step. Returns false once the registrar has finished.
     bool step() {
         const consul::NodeFacts facts = node_facts();
         std::unique_lock lock(mutex_);
@@ -119,8 +119,8 @@ private:
         changed_.notify_all();
         lock.unlock();
 
-        // The metric is also set without a sync, so that its alert fires for a node that never
-        // joins.
+        // Set the gauge `serf.consul.registered` to 0 even if we have not contacted Consul yet, so
+        // that an alert on that gauge also fires for a node that never joins.
         if (!is_registered) measure(false, 0);
         for (const Registrar::Report& report : reports)
             std::visit([this](const auto& any) { on(any); }, report);

@@ -1,4 +1,5 @@
-// SyncSchedule: when to talk to Consul's catalog, and about what. No I/O and no clock.
+// SyncSchedule: decides when to sync, that is, to compare our services with Consul's catalog and
+// correct it, and when to write only a changed health. No I/O and no clock.
 //
 // After a successful sync, changes are written as fast as a rate limit allows. After a failed one,
 // only full syncs follow, with pauses, because the content of the catalog is then unknown.
@@ -31,8 +32,8 @@ class SyncSchedule {
 public:
     static constexpr Duration idle_pause = std::chrono::minutes(1);
 
-    // A new incarnation shows that the node has left or was taken for dead, so Consul may have
-    // removed its entries.
+    // Returns what to do now. A new incarnation shows that the node has left or was taken for dead,
+    // so Consul may have removed its entries.
     SyncStep next(TimePoint now, std::uint32_t incarnation, Owed owed);
     // After next() has said `wait`: when to ask it again.
     TimePoint next_deadline(TimePoint now, Owed owed) const;
@@ -44,7 +45,9 @@ private:
     TimePoint last_sync_{};
     std::optional<std::uint32_t> incarnation_;
     std::size_t failures_ = 0;
-    bool needs_second_look_ = false;  // sync again soon: Consul may act late on our supposed death
+    // Whether to sync again soon, because Consul may be late in acting on a rumor that our node
+    // died.
+    bool needs_second_look_ = false;
     // Writes are limited, because each goes through the servers' Raft log.
     RateLimit writes_{4, std::chrono::milliseconds(500)};
 };
@@ -57,10 +60,10 @@ class NoteSchedule {
 public:
     static constexpr Duration pause = std::chrono::seconds(15);
 
-    // Replaces the note that is held.
+    // Stores a note (the output of a check) to be written later, and replaces any note that waits.
     void hold(std::string note) { held_ = std::move(note); }
     void drop() { held_.reset(); }
-    // Makes the held note due, because somebody waits for it.
+    // Makes the waiting note due at once, because a caller waits for it to reach Consul.
     void hurry();
     // Returns the held note if it is due. The first note is due at once, and each later one `pause`
     // after the last was taken.

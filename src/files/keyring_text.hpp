@@ -1,5 +1,6 @@
-// The text of Serf's keyring file: a JSON list of keys in base64, the primary one first
-// (Go: serf.go writeKeyringFile). It is inline for the same reason as json_text.hpp.
+// Parses and formats Serf's keyring file: a JSON list of keys in base64, the primary one first (Go:
+// serf.go writeKeyringFile). The functions are inline, so that the transports library, which
+// contains this module too, does not depend on the JSON library.
 #pragma once
 
 #include <string>
@@ -30,7 +31,7 @@ inline Result<std::vector<Bytes>> parse_keyring_text(const std::string& text) {
     return keys;
 }
 
-// As Go writes it: two spaces, and no line break at the end.
+// Formats the keys as Go does: indented by two spaces, and with no line break at the end.
 inline std::string keyring_text(const std::vector<Bytes>& keys) {
     nlohmann::json list = nlohmann::json::array();
     for (const Bytes& key : keys) list.push_back(to_base64(key));

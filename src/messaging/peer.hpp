@@ -1,5 +1,5 @@
-// Peer: the messages that wait for streams to one member. It acts on what Link and choose_path()
-// decide.
+// Peer: queues the messages to one member that need a TCP stream, and sends them. It acts on what
+// Link and choose_path() decide.
 //
 // A message stays queued until it is confirmed. If the connection breaks, the next one carries the
 // same messages, provided that the member has not restarted. Not thread-safe.
@@ -18,16 +18,17 @@ namespace memberlist::messaging {
 
 class Peer {
 public:
-    // How many small messages may go to the member as packets in a quarter of a second. More, from
-    // many senders, would fill the member's socket buffer.
+    // How many small messages may go to the member as packets in a quarter of a second. If many
+    // senders sent more, they would fill the member's socket buffer.
     static constexpr std::size_t burst_packets = 16;
 
     // `commons` outlives this object.
     Peer(PeerCommons& commons, Node member) : commons_(commons), member_(std::move(member)) {}
 
-    // Queues the message for the path that it takes.
+    // Chooses the message's path, and queues the message for that path.
     void add(TimePoint now, MessageId message_id, Outgoing message);
-    // Asks for a greeting, which names the member's process, even if there is nothing to send.
+    // Makes this peer contact the member even if there is nothing to send, because the boot id in a
+    // greeting reveals a restart.
     void check_for_restart(TimePoint now);
     // The member's incarnation has risen, perhaps because it has restarted.
     void on_renewed();
@@ -84,9 +85,11 @@ private:
     bool is_doubtful_ = false;  // our last dial was slow, and brought no greeting
     unsigned refusals_ = 0;     // batches in a row that the member has refused
 
-    Reach routed_for_ = Reach::dialable;  // the reach for which reroute() last chose paths
+    // How the member could be reached when reroute() last chose between packets and streams.
+    Reach routed_for_ = Reach::dialable;
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
-    TimePoint congested_until_ = TimePoint::min();  // set by a burst or a lost request
+    // Until then, small messages take the connection. Set by a burst or a lost request.
+    TimePoint congested_until_ = TimePoint::min();
     MessageId last_bulk_ = 0;
 };
 

@@ -1,4 +1,5 @@
-// Responder: the requests that we have received. Each reaches its handler at most once.
+// Responder: tracks the requests that we have received, and sends their answers. Each request
+// reaches its handler at most once.
 //
 // A request is open from its arrival until it is answered, refused or past its caller's deadline.
 // While open, it is first queued and then with its handler. Afterwards it is remembered if a second
@@ -23,14 +24,15 @@ public:
     // member's name, and could otherwise make us flood that member.
     static constexpr std::size_t refusals_per_second = 1'024;
 
-    // All outlive this object.
+    // `context`, `outbox` and `deliveries` must outlive this object.
     Responder(Context& context, Outbox& outbox, Deliveries& deliveries)
         : context_(context), outbox_(outbox), deliveries_(deliveries) {}
     void start(TimePoint now) { memory_.start(now); }
 
     // Queues the request for its handler, or refuses it.
     StatusCode on_request(TimePoint now, Delivery request, const Arrival& arrival);
-    // Passes a request from the queue to its handler, unless it has ended or is too late.
+    // Passes a request from the queue to its handler, unless the request has ended or has too
+    // little time left.
     void deliver(TimePoint now, Delivery request);
     // answer() and fail() ignore a request that is not open, since it may have expired meanwhile.
     void answer(TimePoint now, RequestId id, Outgoing reply);
@@ -85,7 +87,8 @@ private:
     Opens open_;
     std::size_t of_application_ = 0;  // open requests with Traffic::application
     DeadlineIndex<RequestId> expiries_;
-    AnswerMemory memory_{context_.limits.held_bytes / 8};  // as NodeLimits::held_bytes states
+    // The remembered requests get an eighth of NodeLimits::held_bytes, as its documentation states.
+    AnswerMemory memory_{context_.limits.held_bytes / 8};
     RateLimit refusals_{refusals_per_second};
     bool is_draining_ = false;
     bool has_callers_ = false;

@@ -48,8 +48,11 @@ private:
     bool is_current_thread() const;
 
     std::unique_ptr<Parts> parts_;
-    std::weak_ptr<void> owner_;  // application's executor only
-    std::mutex thread_mutex_;    // no Mutex: a fork must not wait for the end of the thread
+    // The object that owns this engine. Set only if the engine runs on the application's executor.
+    std::weak_ptr<void> owner_;
+    // Not our fork-aware Mutex: this lock is held while joining the thread, and a fork must not
+    // wait for that.
+    std::mutex thread_mutex_;
     std::thread thread_;
 };
 
@@ -66,8 +69,9 @@ void warn_about_plaintext(const EngineConfig& config, const SocketAddress& adver
     }
 }
 
-// Members with the same allowed networks will refuse us. Config::validate() has already rejected
-// the cases that could be detected before binding.
+// Warns if our own address is outside the allowed networks, because members with the same list will
+// refuse us. Config::validate() has already rejected the cases that could be detected before
+// binding.
 void warn_about_refusal(const EngineConfig& config, const SocketAddress& advertised) {
     const auto& allowed = config.endpoint.swim.allowed_networks;
     if (allowed && !allowed->empty() && !any_contains(*allowed, advertised.ip)) {
@@ -225,7 +229,7 @@ TimePoint AsioEngine::now() const { return parts_->clock->now(); }
 Result<void> AsioEngine::start(const std::shared_ptr<void>& owner) {
     if (parts_->context != nullptr) return start_thread(owner);
     owner_ = owner;
-    parts_->loop->start();  // safe off the strand: nothing runs on it yet
+    parts_->loop->start();  // safe outside the strand, because nothing runs on the strand yet
     parts_->context_watch =
         watch_context(*parts_->strand, [this, owner](WatchEnd end) { parts_->leave_context(end); });
     try {
@@ -270,7 +274,8 @@ void AsioEngine::post(Completion<> command) {
         const DeferredExceptions deferred(loop.given_executor());
         loop.refusals().refuse(std::move(posted));
     };
-    // On an executor, the task keeps the owner alive, and the loop with it.
+    // On the application's executor, the posted task keeps the engine's owner alive, and thereby
+    // the StepLoop.
     const std::shared_ptr<void> owner = owner_.lock();
     Task task{owner != nullptr ? std::shared_ptr<StepLoop>(owner, parts_->loop.get()) : parts_->loop, run,
               std::move(command)};
@@ -288,8 +293,8 @@ void AsioEngine::shutdown() {
     if (thread_.joinable()) thread_.join();
 }
 
-// Checks the strand too, because it may be running something other than a step, such as a coroutine
-// of the application.
+// Also checks whether this thread runs our strand, because the strand may be running something
+// other than a step, such as a coroutine of the application.
 bool AsioEngine::must_not_wait() const { return is_current_thread() || EngineThread::is_current(); }
 
 bool AsioEngine::is_current_thread() const {

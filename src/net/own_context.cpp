@@ -35,7 +35,7 @@ struct OwnContext::Parts {
 OwnContext::OwnContext() : parts_(std::make_unique<Parts>()) {}
 OwnContext::~OwnContext() = default;
 
-// A context with one thread is a strand already.
+// No Asio strand is needed: only one thread runs this context, so its handlers never overlap.
 std::shared_ptr<detail::Reactor> OwnContext::make_reactor() const {
     using Reactor = detail::library_asio::AsioReactor<asio::io_context::executor_type>;
     return std::make_shared<Reactor>(parts_->context.get_executor());
@@ -46,8 +46,8 @@ Executor OwnContext::executor() const {
     return Executor(std::make_shared<const Scheduler>(parts_->context.get_executor()));
 }
 
-// Steps survive a lack of memory (StepLoop). Elsewhere, it ends only the handler that met it: its
-// stream is closed at its deadline.
+// StepLoop handles a lack of memory within a step. Elsewhere, a std::bad_alloc ends only the
+// handler that threw it, and that handler's stream is closed at its deadline.
 void OwnContext::run() {
     while (true) {
         try {

@@ -1,4 +1,5 @@
-// The system's part of write_back(), whose header has the contract.
+// Replaces the content of a file. This is the system-specific part of write_back(); the guarantees
+// are listed in files/write_back.hpp.
 #pragma once
 
 #include <string>
@@ -7,8 +8,8 @@
 
 namespace memberlist::os {
 
-// `path` leads to a regular file, or to none. On Windows, it is always replaced by a file that only
-// its owner can use.
+// `path` leads to a regular file, or to one that does not exist yet. On Windows, the file is always
+// replaced by a file that only its owner can use.
 std::error_code rewrite_file(const std::string& path, std::string_view text, unsigned new_mode);
 
 }  // namespace memberlist::os

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view white_space = " \t\r\n\v\f";
 
-// Some editors on Windows begin each file with it.
+// Some editors on Windows begin each file with a UTF-8 byte order mark.
 std::string_view without_byte_order_mark(std::string_view text) {
     constexpr std::string_view mark = "\xef\xbb\xbf";
     return text.starts_with(mark) ? text.substr(mark.size()) : text;
@@ -76,7 +76,7 @@ Keyring::~Keyring() {
 
 // Go: keyring.go NewKeyring. Difference: an absent primary key is refused, because a secret lost in
 // configuration would otherwise silently switch encryption off. The default constructor creates an
-// empty ring on purpose.
+// empty keyring on purpose.
 Result<std::shared_ptr<Keyring>> Keyring::create(BytesView primary, std::span<const Bytes> others) {
     if (primary.empty()) return Error(Errc::invalid_key, "empty primary key not allowed");
     auto ring = std::make_shared<Keyring>();
@@ -108,7 +108,7 @@ Result<void> Keyring::use(BytesView key) {
     return {};
 }
 
-// Go: keyring.go RemoveKey. Difference: removing from an empty ring succeeds; Go indexes into it
+// Go: keyring.go RemoveKey. Difference: removing from an empty keyring succeeds; Go indexes into it
 // and panics.
 Result<void> Keyring::remove(BytesView key) {
     const NoForks no_forks;
@@ -130,7 +130,7 @@ Result<void> Keyring::replace(std::span<const Bytes> keys) {
     if (!ring) return ring.error();
     const NoForks no_forks;
     const std::lock_guard lock(mutex_);
-    keys_.swap((*ring)->keys_);  // whose destructor wipes the old ones
+    keys_.swap((*ring)->keys_);  // the destructor of `ring` wipes our old keys
     note_change();
     return {};
 }

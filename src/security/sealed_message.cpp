@@ -11,12 +11,12 @@ namespace {
 
 constexpr std::size_t version_bytes = 1;
 constexpr std::size_t prefix_bytes = version_bytes + nonce_bytes;
-// OpenSSL counts in int.
+// OpenSSL takes lengths as int, which limits the size of a message.
 constexpr std::size_t message_bytes_max = std::numeric_limits<int>::max() - 64;
 constexpr auto no_key_fits = "no installed keys could decrypt the message";
 
 // Lets `out` grow to `size` bytes of an expected `total`. A large message gets its memory at once,
-// but each slice fills only its own part.
+// but each call of advance() fills only its own part.
 void grow(Bytes& out, std::size_t size, std::size_t total) {
     if (size < total) out.reserve(total);
     if (out.size() < size) out.resize(size);

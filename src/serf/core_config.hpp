@@ -1,4 +1,4 @@
-// From the application's settings to those of Serf's core.
+// Derives the settings of Serf's core from the application's settings.
 #pragma once
 
 #include "base/rng.hpp"
@@ -7,7 +7,7 @@
 
 namespace memberlist::serf {
 
-// `config` is valid. `secret` makes the key of hash tables.
+// `config` must be valid. `secret` generates CoreConfig::hash_key.
 CoreConfig core_config(const Config& config, Rng secret);
 
 }  // namespace memberlist::serf

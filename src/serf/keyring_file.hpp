@@ -1,4 +1,5 @@
-// Config::keyring_file: which keys a node starts with, and how they are saved.
+// Reads and writes the file Config::keyring_file, which holds the encryption keys that a node
+// starts with.
 #pragma once
 
 #include <string>
@@ -13,7 +14,7 @@ namespace memberlist::serf {
 // Error: `invalid_argument`.
 Result<void> open_keyring_file(Config& config);
 
-// Errors: those of write_back().
+// Writes `keys` to the keyring file at `path`. Errors: those of write_back().
 Result<void> write_keyring_file(const std::string& path, const std::vector<Bytes>& keys);
 
 }  // namespace memberlist::serf

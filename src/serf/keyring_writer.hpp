@@ -1,5 +1,6 @@
-// KeyringWriter: saves a node's keys through its FileWorker, and confirms each change once the file
-// has it. Changes that come during a write share the next one. For the node's thread only.
+// KeyringWriter: saves a node's encryption keys through its FileWorker, and confirms each change of
+// the keys once it is in the file. Changes that come during a write are saved together by the next
+// write. For the node's thread only.
 #pragma once
 
 #include <functional>
@@ -19,7 +20,8 @@ class KeyringWriter {
 public:
     using OnSaved = std::function<void(const SaveKeys& change, const Result<void>& saved)>;
 
-    // Further changes are reported as failed at once, although the next write includes them.
+    // How many changes may wait for a write. Further changes are reported as failed at once,
+    // although the next write includes them.
     static constexpr std::size_t waiting_max = 256;
 
     // `worker` outlives this object.
@@ -29,7 +31,8 @@ public:
           worker_(worker),
           on_saved_(std::move(on_saved)) {}
 
-    // `elsewhere`: the result of the application's own `save_keys`. Both must succeed.
+    // Saves the keys, and then confirms `change`. `elsewhere` is the result of the application's
+    // own `save_keys`. The change counts as saved only if both that function and our write succeed.
     void save(const SaveKeys& change, const Result<void>& elsewhere = {}) {
         if (waiting_.size() == waiting_max)
             return on_saved_(change,
@@ -38,7 +41,7 @@ public:
         resume();
     }
 
-    // Starts the next write, unless one is open.
+    // Starts the next write, unless a write is in progress.
     void resume() try {
         if (!writing_.empty() || waiting_.empty()) return;
         writing_.swap(waiting_);

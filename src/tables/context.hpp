@@ -1,4 +1,5 @@
-// Context: what all parts of one table share, and Outputs: what they ask of the node.
+// Context: the state that all parts of one table share. Outputs: what those parts ask the node to
+// do.
 #pragma once
 
 #include <string>
@@ -21,7 +22,8 @@ struct Outputs {
         Kind kind = news;
         std::string member;
         Bytes payload{};
-        LogicalTime request = 0;  // the id to report with the result; 0 for news
+        // The id to report with the result; 0 for a message that only passes changes on.
+        LogicalTime request = 0;
         Duration timeout{};
     };
     struct EndedSync {
@@ -31,26 +33,33 @@ struct Outputs {
 
     std::vector<Send> sends;
     std::vector<EndedSync> ended_syncs;
-    std::optional<std::string> why_stuck;  // set once each time the table gets unable to catch up
+    // Why the table cannot catch up. Set only at the moment when the table gets stuck.
+    std::optional<std::string> why_stuck;
     std::uint64_t failed_pulls = 0;
-    std::vector<std::string> omitted;  // members whose maps have ceased to fit
+    // The members whose maps no longer fit TableLimits::total_bytes.
+    std::vector<std::string> omitted;
     std::vector<std::string> malformed_senders;
 };
 
 struct Timing {
-    Duration round{};           // between rounds of news, and between waves of compares
-    Duration compare{};         // between the periodic compares that repair lost news
+    // The time between two sends of recent changes, and between two groups of requests for
+    // versions.
+    Duration round{};
+    // The time between the periodic comparisons of versions, which repair lost changes.
+    Duration compare{};
     Duration answer_timeout{};  // how long we wait for a member before we ask another
-    Duration pull_timeout{};    // the limit up to which the timeout of a pull doubles
+    // The timeout of a request for maps doubles after each timeout, up to this limit.
+    Duration pull_timeout{};
 };
 
-// What the node knows of its members, for all of its tables. See Inquiries.
+// What the node knows about which members ignore requests. All tables of the node share this
+// knowledge; see Inquiries.
 struct MemberKnowledge {
     virtual ~MemberKnowledge() = default;
 
     virtual bool ignores_requests(const std::string& member) const = 0;
     virtual void note_requests_ignored(const std::string& member) = 0;
-    // Whether a table has pings or questions open with the member.
+    // Whether a table is testing, with pings and requests, if the member ignores requests.
     virtual bool is_under_inquiry(const std::string& member) const = 0;
 };
 
@@ -60,7 +69,8 @@ struct Context {
     Timing timing;
     std::size_t packet_bytes = 0;  // the largest payload that fits a packet
     Rng rng;
-    MemberKnowledge* knowledge = nullptr;  // outlives the table; null if no node shares any
+    // Must outlive the table. Null if the table shares no knowledge with other tables.
+    MemberKnowledge* knowledge = nullptr;
     DisputedMembers disputed{};
     Outputs out{};
     LogicalTime logical_time = 0;

@@ -16,7 +16,8 @@ namespace memberlist::transports {
 
 class CertificateWatch {
 public:
-    // `tls` outlives this object. `warn` is called on its thread. Throws like start_thread().
+    // `tls` must outlive this object. `warn` is called on the watch's own thread. Throws like
+    // start_thread().
     CertificateWatch(TlsContexts& tls, NewAuthority policy, std::function<void(std::string)> warn)
         : tls_(tls),
           policy_(policy),
@@ -44,7 +45,7 @@ private:
     void renew() try {
         std::string warning = tls_.renew(std::chrono::system_clock::now(), policy_);
         if (!warning.empty()) warn_(std::move(warning));
-    } catch (const std::bad_alloc&) {  // the next round tries again
+    } catch (const std::bad_alloc&) {  // the next periodic check tries again
     }
 
     TlsContexts& tls_;

@@ -1,5 +1,6 @@
-// CaptureTraffic turns the frames of a capture into the arrivals of one port. It joins fragments,
-// opens tunnels, assembles streams, and counts what it skips. No I/O; not thread-safe.
+// CaptureTraffic extracts the datagrams and stream messages of one port from the frames of a packet
+// capture. It joins IP fragments, opens tunnels, assembles TCP streams, and counts what it skips.
+// No I/O; not thread-safe.
 #pragma once
 
 #include <deque>
@@ -13,7 +14,7 @@ namespace memberlist::tools {
 
 class CaptureTraffic {
 public:
-    static constexpr unsigned tunnels_max = 4;  // inside each other
+    static constexpr unsigned tunnels_max = 4;  // the deepest nesting of tunnels that is opened
 
     // Port 0 stands for all ports.
     CaptureTraffic(std::uint16_t port, std::function<void(const Arrival&)> on_arrival)
@@ -44,7 +45,8 @@ private:
     FragmentAssembly fragments_;
     SkippedTraffic skipped_;
     bool has_all_interfaces_ = false;
-    // The latest datagrams that were seen only inside a tunnel, and only outside.
+    // The latest datagrams that have so far been seen only inside a tunnel (`inside_`), or only
+    // outside one (`outside_`).
     std::deque<Sighting> inside_;
     std::deque<Sighting> outside_;
 };

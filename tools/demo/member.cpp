@@ -148,7 +148,7 @@ void print_event(Memberlist& node, const Event& event) {
     const auto about = [](const Node& member) {
         return field("node", member.name) + field("address", member.address.to_string());
     };
-    // Inside this callback, the count already includes the event.
+    // Inside this callback, member_count() already reflects the event that is being reported.
     const std::string members = ",\"members\":" + std::to_string(node.member_count());
 
     if (const auto* joined = std::get_if<NodeJoined>(&event)) {
@@ -184,7 +184,8 @@ void send_round(Memberlist& node, unsigned round) {
             if (const auto sent = node.send_best_effort(member, as_bytes(text)); !sent)
                 report_failure(text, sent.error().code);
         } else {
-            // Without waiting, so that a killed member does not hold up the messages to the others.
+            // Send without waiting, so that a killed member does not delay the messages to the
+            // others.
             node.start_send_reliable(member, to_bytes(text), no_timeout,
                                      [text](std::error_code error) { report_failure(text, error); });
         }

@@ -1,4 +1,5 @@
-// One arrival on the network: a datagram, or a message that one side of a stream sent.
+// Arrival: one piece of received or captured traffic, with its addresses and time. It is either a
+// datagram, or a message that one side of a stream sent.
 #pragma once
 
 #include <chrono>
@@ -25,10 +26,10 @@ enum class Missing {
 
 // Where a message stands in its direction of a connection.
 enum class StreamPosition {
-    opening,  ///< The first from the side that dialed.
-    answer,   ///< The first from the side that accepted.
-    unknown,  ///< The first that we see of a connection whose beginning we have missed.
-    later,    ///< It follows another arrival.
+    opening,  ///< The first message from the side that dialed.
+    answer,   ///< The first message from the side that accepted.
+    unknown,  ///< The first message seen on a connection whose beginning we have missed.
+    later,    ///< Any message after the first.
 };
 
 struct Arrival {
@@ -37,8 +38,9 @@ struct Arrival {
     SocketAddress to;
     WallTime time;
     Bytes bytes;
-    std::optional<std::string>
-        dialed_label;  ///< For a message without a label: that of its connection, if seen.
+    /// For a message without a label header: the label that the dialer sent on its connection, if
+    /// that was seen.
+    std::optional<std::string> dialed_label;
     Missing missing = Missing::nothing;
     StreamPosition position = StreamPosition::opening;
 };

@@ -1,4 +1,5 @@
-// Trees as text. Data from the network is quoted or in hexadecimal, never raw.
+// Formats the tree of a decoded packet or stream as text. Data from the network is quoted or in
+// hexadecimal, never raw.
 #pragma once
 
 #include <string>
@@ -18,7 +19,7 @@ std::string summary(const Layer& tree);
 // break before it. Long lists are shortened, but every message of a batch is shown.
 std::string content_outline(const Layer& tree);
 
-// "127.0.0.1", "\"node-a\"", "0a0b (2 bytes)", "nil"
+// Returns a value as text, such as `127.0.0.1`, `"node-a"`, `0a0b (2 bytes)` or `nil`.
 std::string value_text(const Value& value);
 
 }  // namespace memberlist::tools

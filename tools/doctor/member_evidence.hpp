@@ -1,12 +1,12 @@
-// What all observations together say about one member, given by its position in
-// Observations::members. The functions are pure.
+// These pure functions combine the doctor's observations into conclusions about one member, which
+// is given by its index in Observations::members.
 #pragma once
 
 #include "doctor/observations.hpp"
 
 namespace memberlist::tools {
 
-// The members that we asked to ping one of them.
+// The members that we asked to ping a given member, by whether they got an answer.
 struct Witnesses {
     std::vector<std::string> answered;
     std::vector<std::string> unanswered;

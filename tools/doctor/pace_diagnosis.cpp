@@ -8,9 +8,10 @@ namespace memberlist::tools {
 
 namespace {
 
-// A member that pings another for us drops an answer that takes longer than its own probe timeout,
-// so we never see that it came. That timeout is 500 ms by default and 100 ms with Config::fast(),
-// and a fifth of it is left for the way between them. No member tells us its timeout.
+// When a member pings another at our request, it drops an answer that takes longer than its own
+// probe timeout, so we never see that answer. Members do not tell us their timeout. These limits
+// assume 500 ms, the default, and 100 ms, as with Config::fast(), less a fifth for the network
+// between the two members.
 constexpr std::chrono::milliseconds relayed_delay_max{400};
 constexpr std::chrono::milliseconds fast_relayed_delay_max{80};
 
@@ -27,7 +28,8 @@ bool has_failed_path(const Observations& seen, std::size_t member) {
     });
 }
 
-// The tests that met silence, and have no result because of this member's pace.
+// Returns the names of the tests that got no answer, and are inconclusive because this member is
+// slow.
 std::vector<std::string> tests_without_result(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
     std::vector<std::string> tests;
@@ -76,10 +78,10 @@ std::string doubt_about_paths(const Observations& seen, const std::vector<std::s
 void diagnose_pace(const Observations& seen, std::vector<Finding>& findings) {
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
-        // What answers there is not this member, and has a finding of its own.
+        // Another node answers at this member's address, which gets a finding of its own.
         if (member.is_other_node) continue;
         const std::vector<std::string> untested = tests_without_result(seen, i);
-        // A member that has passed all tests may stop, as it does when it leaves.
+        // Do not report a member that stopped after passing all tests; it may just have left.
         if (member.pace != Pace::late && untested.empty()) continue;
         std::string problem = shown(member) + " " + symptom_of(member);
         if (!untested.empty()) problem += ", so the doctor could not test " + shown(untested);

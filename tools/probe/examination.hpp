@@ -26,11 +26,12 @@ struct Examination {
     std::string error;  ///< Why there was no proper answer over TCP.
 };
 
-// Sends up to three pings over TCP, and up to 16 over UDP if the route has it. `name` is the one
+// Sends up to three pings over TCP, and up to 16 over UDP if the route uses UDP. `name` is the name
 // that the node should have, or empty.
 Examination examine(const Contact& contact, std::string_view name);
 
-// Tries each remedy that applies with one ping over TCP.
+// Looks for a change to our settings (a Remedy) that makes the node answer. Tries each change that
+// applies with one ping over TCP.
 Remedy find_remedy(const Contact& contact);
 
 }  // namespace memberlist::tools

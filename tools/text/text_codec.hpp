@@ -20,7 +20,7 @@ std::optional<Number> parse_number(std::string_view text) {
     return number;
 }
 
-// Also takes the forms of C, as CLI11 does: "+5", "0x10" and "010".
+// Like parse_number(), but also takes the forms of C, as CLI11 does: "+5", "0x10" and "010".
 std::optional<std::uint64_t> parse_c_number(const std::string& text);
 
 // Parses Go's forms, such as "500ms", "1.5s" or "1h30m", from one millisecond to a million hours.
@@ -32,7 +32,7 @@ std::string in_lower_case(std::string_view text);
 // The end of an error about a value: `, not "text"`, or nothing if the text is long.
 std::string but_not(std::string_view text);
 
-// Whether `text` could be a key in base64. No message repeats such a text.
+// Whether `text` could be an encryption key in base64. Error messages never quote such a text.
 bool has_form_of_key(std::string_view text);
 
 }  // namespace memberlist::tools

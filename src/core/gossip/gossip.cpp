@@ -9,12 +9,12 @@ namespace memberlist::core {
 
 namespace {
 
-// Go passes its delegate the same overhead.
+// The bytes that each user message adds to a packet. Go passes its delegate the same overhead.
 constexpr std::size_t user_message_overhead = wire::compound_part_overhead + wire::user_header_bytes;
 
-// The application comes first in one of this many packets. Go gives it the rest of each packet,
-// which is nothing for minutes in a large cluster in trouble. A share of each packet would not do:
-// a large message may not fit it.
+// The application's messages come first in one of this many packets. Go gives the application only
+// the room that is left in each packet, and in a large cluster in trouble none is left for minutes.
+// Reserving a share of each packet would not do: a large message may not fit the share.
 constexpr std::uint32_t application_turn = 4;
 
 // Returns false if `id` is not among `ids`.
@@ -40,8 +40,9 @@ void Gossip::on_tick(TimePoint now, Effects& out) {
     pick_random(
         context_.members, context_.members.live_and_dead(), context_.config.gossip_nodes, context_.rng,
         [&](const Member& member) { return may_receive(now, member); }, receivers_);
-    // The successor gets one packet of membership news per tick. More would slow down the spread of
-    // a backlog, and a push/pull repairs a miss.
+    // Our successor in the gossip ring (state/successor.hpp) gets one packet of membership messages
+    // per tick. More would slow down the spread of a backlog, and a push/pull repairs what it
+    // misses.
     const Aim later_aim = context_.policy.user_messages_follow_ring ? Aim::user_messages : Aim::none;
     Aim aim = context_.config.gossips_along_ring ? Aim::all : Aim::none;
     for (std::span<MemberId> rest = receivers_; !rest.empty(); rest = rest.subspan(1)) {
@@ -63,8 +64,9 @@ bool Gossip::may_receive(TimePoint now, const Member& member) const {
            now - member.state_changed <= context_.config.gossip_to_the_dead_time;
 }
 
-// A stranger that has taken a dead member's address would adopt our members from alive messages, as
-// happens in Go. The member itself does not need them if the Reconnector looks for it.
+// Sends no alive messages to a dead member. A node of another cluster that has taken over the
+// address would adopt our members from them, as happens in Go. The member itself, if it still runs,
+// does not need them as long as the Reconnector dials it.
 void Gossip::withhold_members_from(const Member& receiver) {
     if (!context_.reconnects || receiver.state != NodeState::dead || receiver.is_alive_elsewhere) return;
     std::erase_if(messages_, [](BytesView message) {
@@ -72,8 +74,9 @@ void Gossip::withhold_members_from(const Member& receiver) {
     });
 }
 
-// Lets the successor have those of `messages_` that it has not got from us. The others stay there
-// for the first of `receivers`. Returns whether there were any.
+// Sends our successor in the gossip ring those of `messages_` that it has not got from us yet. The
+// other messages stay in `messages_`, for the first of `receivers`. Returns whether any message was
+// new to the successor.
 bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Effects& out) {
     const MemberId successor = context_.successor.find().value_or(context_.self);
     if (successor == context_.self) return false;
@@ -90,15 +93,17 @@ bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Ef
     } else {
         send_to(successor, fresh_, out);
     }
-    // A newcomer may not pass on what is older than its join, so the ring also goes on behind it.
+    // Our successor in the gossip ring may have just joined, and may then not pass on messages
+    // older than its join. So our previous successor becomes one of the receivers, too, and the
+    // ring does not break.
     const MemberId displaced = context_.successor.displaced(now).value_or(successor);
     if (displaced != successor && receivers.size() > 1 && !move_to_front(displaced, receivers.subspan(1)))
         receivers[1] = displaced;
     return true;
 }
 
-// Returns false if the message was marked already. The application's messages have no other
-// identity than their bytes.
+// Records that `successor` gets `message`, and returns false if that was recorded already. Messages
+// are identified by their bytes, because the application's messages have no id.
 bool Gossip::mark_as_aimed(MemberId successor, BytesView message) {
     const std::uint64_t hash =
         siphash::hash<1, 3>({salt_, static_cast<std::uint64_t>(successor)}, as_text(message));
@@ -151,7 +156,8 @@ bool Gossip::understands_crc(const SocketAddress& to) const {
 }
 
 void Gossip::fill_behind(std::initializer_list<std::size_t> message_bytes, Effects& out) {
-    // Pings and acks leave each message a transmission for the successor, if a tick comes soon.
+    // If a gossip tick comes soon, pings and acks must not use up all transmissions of a message.
+    // One is saved for the tick, which sends it to our successor in the gossip ring.
     const SwimConfig& config = context_.config;
     const bool is_tick_near = config.gossip_nodes > 0 && config.gossip_interval > 0s &&
                               config.gossip_interval < config.probe_interval;
@@ -203,8 +209,9 @@ void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
     }
 }
 
-// Go sends such messages, in a packet that is larger than UDPBufferSize (broadcast.go
-// getBroadcasts). So a port may rely on that.
+// Warns that we have dropped messages of the delegate that did not fit into a packet. Go sends them
+// anyway, in a packet that is larger than UDPBufferSize (broadcast.go getBroadcasts). An
+// application ported from Go may rely on that, so we warn.
 void Gossip::warn_of_drops(TimePoint now) {
     if (unreported_drops_ == 0 || !drop_warnings_.take(now)) return;
     context_.log.warn(

@@ -1,5 +1,6 @@
 #include "core/probing/ping_service.hpp"
 
+#include "base/assert.hpp"
 #include "base/call_back.hpp"
 #include "core/probing/witnesses.hpp"
 #include "core/state/alive_message.hpp"
@@ -40,8 +41,8 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
                                       {{"node", request.node}});
     }
     if (request.node.size() > context_.config.name_bytes_max) {
-        // The relayed ping would turn a small compressed request into a large packet to any
-        // address.
+        // Refuse an oversized name. Relaying this ping would turn a small compressed request into a
+        // large packet to any address.
         return context_.peer_log.drop(Errc::limit_exceeded, "indirect ping with an oversized name",
                                       {{"from", from}});
     }
@@ -65,7 +66,8 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
                    out);
 }
 
-// A member that has outlived a refusal is behind a firewall's rule.
+// Whether we may tell `prober` that the port of the member `name` is closed. A member that is still
+// alive after an earlier refusal is behind a firewall rule, so its refusals prove nothing.
 bool PingService::may_testify_about(std::string_view name, const IpAddress& prober) const {
     const auto id = context_.config.detect_closed_ports ? context_.members.find(name) : std::nullopt;
     if (!id || context_.members[*id].has_refused) return false;
@@ -149,8 +151,9 @@ bool PingService::ping_seed(TimePoint now, const SocketAddress& seed, Effects& o
     return true;
 }
 
-// The ack has used up a transmission of the seed's user messages, and our application may not pass
-// on what is older than its join. So we only borrow them: another member gets them from us.
+// Looks for our own alive message in a seed's gossip, and collects the user messages behind the
+// seed's ack. The ack has used up one transmission of each, and our application may not pass on
+// messages that are older than its join. So end_packet() forwards them to another member.
 void PingService::read_echo(const SocketAddress& from, const wire::PacketMessage& message) {
     const auto* const user = std::get_if<wire::UserData>(&message);
     if (user != nullptr && echo_) wire::encode(*user, borrowed_.emplace_back());
@@ -162,7 +165,7 @@ void PingService::read_echo(const SocketAddress& from, const wire::PacketMessage
     context_.acks.for_each(PingPurpose::seed, [&](PendingAck& ping) { ping.lists_us |= ping.peer == from; });
 }
 
-// Returns the ping's number.
+// Registers `ping` as awaiting its ack until `deadline`, and returns its sequence number.
 std::uint32_t PingService::await_ack(TimePoint deadline, PendingAck ping) {
     const std::uint32_t seq_no = context_.next_seq_no();
     ping.timeout = context_.timers.schedule(deadline, {TimerKind::ping_timeout, seq_no});
@@ -171,6 +174,7 @@ std::uint32_t PingService::await_ack(TimePoint deadline, PendingAck ping) {
 }
 
 void PingService::on_ack(TimePoint now, std::uint32_t seq_no, const PendingAck& ping, Effects& out) {
+    MEMBERLIST_ASSERT(ping.purpose != PingPurpose::probe && ping.purpose != PingPurpose::leave);
     end(seq_no, {}, now - ping.sent, out);
     if (ping.purpose == PingPurpose::relay)
         gossip_.answer(ping.peer, wire::Ack{.seq_no = ping.requested_seq_no, .payload = {}}, out);
@@ -204,7 +208,7 @@ void PingService::cancel_all(std::error_code error, Effects& out) {
 
 void PingService::end(std::uint32_t seq_no, std::error_code error, Duration round_trip, Effects& out) {
     PendingAck& ping = *context_.acks.find(seq_no);
-    // First, so that the result is not lost if memory runs out.
+    // Push the result before removing the ping, so that it is not lost if memory runs out.
     if (ping.purpose == PingPurpose::application) out.push(Finish{ping.operation, error, round_trip});
     context_.timers.cancel(ping.timeout);
     context_.acks.remove(seq_no);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/call_back.hpp"
 #include "core/state/answer_address.hpp"
 #include "core/state/versions.hpp"
@@ -10,11 +11,12 @@
 namespace memberlist::core {
 
 void Prober::on_tick(TimePoint now, Effects& out) {
-    // A round lasts for hours if the table is full of invented members. Newcomers cannot wait for
-    // its end.
+    // Gone members are usually forgotten once per pass of probes over all members. That takes hours
+    // if the table is full of invented members, and newcomers cannot wait so long for room.
     if (context_.needs_room && now >= next_forget_) start_to_forget(now);
     if (!round_) return start_next_round(now, out);
-    // A round that starts at this very instant to make up for an earlier tick serves this one too.
+    // Remember the tick until the probe in progress ends. But if that probe has started at this
+    // very instant, to make up for an earlier tick, it serves this tick too.
     if (round_->sent != now) tick_is_pending_ = true;
 }
 
@@ -39,7 +41,7 @@ void Prober::start_to_forget(TimePoint now) {
     context_.timers.cancel(forget_timer_);
     unseen_by_forget_ = context_.members.size();
     next_forget_ = now + context_.config.gossip_to_the_dead_time;
-    // Otherwise, the Reconnector sees to that.
+    // If healing is on, the Reconnector expires the former members instead.
     if (context_.config.heal_interval <= Duration::zero())
         context_.former.remove_lost_before(now - context_.config.heal_retention);
     forget_the_long_gone(now);
@@ -51,7 +53,8 @@ void Prober::start_to_forget(TimePoint now) {
 void Prober::forget_the_long_gone(TimePoint now) {
     constexpr std::size_t seen_per_step = 4'096;
     constexpr std::size_t removed_per_step = 1'024;
-    // Sending this much gossip takes minutes. Beyond it, a member's last news is forgotten with it.
+    // Sending this many queued messages takes minutes. If the queue is longer, the message about a
+    // removed member is dropped along with the member.
     constexpr std::size_t backlog_max = 4'096;
     constexpr Duration pause = std::chrono::milliseconds(1);
     MemberTable& members = context_.members;
@@ -76,6 +79,7 @@ void Prober::forget_the_long_gone(TimePoint now) {
 }
 
 void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
+    MEMBERLIST_ASSERT(!round_ && target != context_.self);
     const Member& member = context_.members[target];
     const Duration interval = context_.awareness.scale(context_.config.probe_interval);
     if (interval > context_.config.probe_interval) context_.counters.count<&Stats::degraded_probes>();
@@ -87,18 +91,21 @@ void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
     round.incarnation = member.incarnation;
     round.sent = now;
     round.deadline = now + interval;
-    // Go does not scale the timeout for the direct answer. It never outlasts the round.
+    // As in Go, the timeout for the direct ack is by default not scaled by our health score. It
+    // never outlasts the probe's deadline.
     const Duration timeout = context_.config.health_as_published
                                  ? context_.awareness.scale(context_.config.probe_timeout)
                                  : context_.config.probe_timeout;
     const TimePoint direct_due = std::min(now + timeout, round.deadline);
     round.direct_timer = context_.timers.schedule(direct_due, {TimerKind::probe_direct, round.seq_no});
     round.verdict_timer = context_.timers.schedule(round.deadline, {TimerKind::probe_verdict, round.seq_no});
-    round_ = round;  // not before: a round without timers would never end
+    // Store the probe only once its timers exist, because a probe without timers would never end.
+    round_ = round;
     send_direct_ping(now, round.seq_no, out);
 }
 
 void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out) {
+    MEMBERLIST_ASSERT(round_ && round_->ping_count < round_->pings.size());
     const Member& target = context_.members[round_->target];
     const bool is_first = round_->ping_count == 0;
     context_.acks.add(seq_no, {.purpose = PingPurpose::probe, .sent = now, .peer = target.address()});
@@ -106,7 +113,8 @@ void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out)
     schedule_repeat(now);
     const wire::Ping ping{.seq_no = seq_no, .node = target.name(), .source = source_of(context_)};
     const bool is_accused = target.state != NodeState::alive && context_.config.buddy_system;
-    // Gossip is sent a limited number of times, which a silent member must not use up.
+    // Only the first ping carries gossip. Each message is sent a limited number of times, and
+    // repeated pings to a silent member must not use those up.
     if (is_first && !is_accused) {
         if (!context_.config.detect_closed_ports) return gossip_.send(target.address(), ping, out);
         return gossip_.send(target.address(), ping, Witnesses::offer, out);
@@ -120,7 +128,7 @@ void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out)
         wire::Suspect{.incarnation = target.incarnation, .node = target.name(), .from = context_.local.name});
 }
 
-// Go never repeats a ping.
+// Schedules the next repeat of the direct ping, if one is allowed. Go never repeats a ping.
 void Prober::schedule_repeat(TimePoint now) {
     if (round_->packet_refused && round_->ping_count < PingRepeats::pings_max) {
         const Duration pause = context_.config.probe_timeout / static_cast<int>(PingRepeats::pings_max);
@@ -133,8 +141,9 @@ void Prober::schedule_repeat(TimePoint now) {
     const std::size_t allowed = repeats_.pings_allowed(usual_pings);
     if (usual_pings == 1 || round_->ping_count >= allowed) return;
     Duration shortest = (round_->deadline - round_->sent) / static_cast<int>(PingRepeats::pings_max);
-    // Two pings mean that nothing was lost recently, so the ack may only be slow. The one repeat
-    // can wait, as long as its ack can still spare us the helpers and the stream.
+    // If only two pings are allowed, nothing was lost recently, so the ack may just be slow. The
+    // one repeat can wait, as long as its ack still comes in time to spare us the indirect pings
+    // and the stream ping.
     if (allowed == 2) shortest = std::clamp(context_.config.probe_timeout * 3 / 4, shortest, 2 * shortest);
     const Duration overdue = repeats_.timeout().value_or(context_.config.probe_timeout / 2);
     const TimePoint due = now + std::max(shortest, overdue);
@@ -148,9 +157,13 @@ void Prober::on_ack_overdue(TimePoint now, Effects& out) {
     if (!round_->stream_refused) return;
     const Member& target = context_.members[round_->target];
     if (round_->helper_refused) {
-        pick_helpers(target);  // no suspicion follows, so a few lost packets must not decide
+        // The member is about to be declared dead without a suspicion, so ask further members to
+        // ping it: a few lost packets must not decide.
+        pick_helpers(target);
     } else {
-        witnesses_.pick(target, helpers_);  // the pings of other helpers would use up their gossip
+        // Ask only members that can confirm a closed port (Witnesses). Pings by other members would
+        // prove nothing, and would use up transmissions of their gossip.
+        witnesses_.pick(target, helpers_);
     }
     ask_helpers(true, out);
 }
@@ -164,13 +177,15 @@ void Prober::on_direct_timeout(Effects& out) {
 
 void Prober::on_send_failed(const SocketAddress& to, Effects& out) {
     if (!round_ || round_->phase != Phase::direct || context_.members[round_->target].address() != to) return;
-    // We could not even send, so an answer by other ways does not prove our health.
+    // We could not even send the ping, so an ack to an indirect ping or a stream ping must not
+    // improve our health score.
     round_->health_delta = 0;
     context_.timers.cancel(round_->direct_timer);
     ask_others(out);
 }
 
-// Go always picks among all members.
+// Picks the members to ask for indirect pings. If so configured, prefers those that have answered
+// us promptly. Go always picks among all members.
 void Prober::pick_helpers(const Member& target) {
     const std::size_t wanted = context_.config.indirect_checks;
     const auto can_help = [&](const Member& member) {
@@ -185,6 +200,7 @@ void Prober::pick_helpers(const Member& target) {
 }
 
 void Prober::ask_others(Effects& out) {
+    MEMBERLIST_ASSERT(round_ && round_->phase == Phase::direct);
     round_->phase = Phase::indirect;
     const Member& target = context_.members[round_->target];
     pick_helpers(target);
@@ -215,8 +231,9 @@ void Prober::ask_helpers(bool is_repeat, Effects& out) {
     }
 }
 
-// A member that has outlived a refusal is behind a firewall's rule. Without a witness, no verdict
-// can follow, so the probes stay as they are.
+// Whether a refused packet may shorten the probe of `member`. A member that is still alive after an
+// earlier refusal is behind a firewall rule. If no other member can confirm a closed port, we
+// cannot declare `member` dead early, so the probe runs as usual.
 bool Prober::trusts_refusal_of(const Member& member) const {
     return member.has_answered && !member.has_refused && !context_.is_self(member.name()) &&
            witnesses_.exist_for(member);
@@ -242,8 +259,10 @@ void Prober::on_stream_refused(std::uint32_t seq_no) {
     round_->stream_refused = true;
 }
 
-// Our own refusal may come from a new firewall rule, and the helpers' silence from a pause or from
-// heavy loss.
+// Whether the target's port is certainly closed. A helper (a member that pings the target for us)
+// must have been refused, too, because our own refusal may come from a new firewall rule. We also
+// need a nack and little loss, because the helpers' silence may come from a pause or from lost
+// packets.
 bool Prober::has_found_port_closed() const {
     constexpr double loss_max = 0.3;
     return round_->stream_refused && round_->helper_refused && round_->nacks_received > 0 &&
@@ -252,10 +271,11 @@ bool Prober::has_found_port_closed() const {
 
 void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
                     Effects& out) {
+    MEMBERLIST_ASSERT(round_ && ping.purpose == PingPurpose::probe);
     const Duration round_trip = now - ping.sent;
-    // A relayed ack neither verifies the target's address nor measures its round trip. If no helper
-    // knows the number, an ack from another address is the member's own, through a NAT or a
-    // sidecar.
+    // A relayed ack neither verifies the target's address nor measures its round trip. But if we
+    // have asked no other member to ping with this sequence number, an ack from another address is
+    // the target's own, through a NAT or a sidecar.
     const bool is_first = ack.seq_no == round_->seq_no;
     const bool is_direct = from == ping.peer || !is_first || round_->phase == Phase::direct;
     Member& target = context_.members[round_->target];
@@ -291,15 +311,17 @@ void Prober::on_nack(TimePoint now, const wire::Nack& nack, Effects& out) {
 }
 
 void Prober::on_stream_ack(const SocketAddress& dialed, Effects& out) {
+    MEMBERLIST_ASSERT(round_.has_value());
     round_->stream_answered = true;
     context_.note_answer(round_->target, dialed);
     inbound_.on_stream_ack(context_.members[round_->target], out);
 }
 
-// A timer that fires late shows that this host lacks CPU time. The ack may be waiting in our
-// socket, or the member may share the host. Go accuses it all the same (state.go probeNode), and
-// under overload, the gossip of accusations and refutations then feeds the overload. We wait only
-// once, so that a host that keeps stalling still detects crashes.
+// Puts off declaring the probe failed if its timer has fired late. A timer that fires late shows
+// that this host lacks CPU time. The ack may be waiting in our socket, or the member may share the
+// host. Go accuses it all the same (state.go probeNode), and under overload, the gossip of
+// accusations and refutations then feeds the overload. We wait only once, so that a host that keeps
+// stalling still detects crashes.
 bool Prober::postpone_late_verdict(TimePoint now) {
     const Duration late = now - round_->deadline;
     if (late <= shortcut_timeout(context_.config) || round_->is_postponed) return false;
@@ -334,7 +356,8 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
     finish_round(now, delta, out);
 }
 
-// If helpers that should send a nack are silent, the fault is probably ours (Lifeguard: LHA-Probe).
+// How much a failed probe worsens our health score. If the members that we asked for indirect pings
+// do not even send a nack, the fault is probably ours (Lifeguard: LHA-Probe).
 int Prober::health_lost(const Round& round) const {
     const int missing =
         static_cast<int>(round.nacks_expected - std::min(round.nacks_expected, round.nacks_received));
@@ -348,7 +371,8 @@ void Prober::finish_round(TimePoint now, int health_delta, Effects& out) {
     context_.timers.cancel(round_->verdict_timer);
     for (std::size_t i = 0; i < round_->ping_count; ++i) context_.acks.remove(round_->pings[i]);
     const TimePoint sent = round_->sent;
-    round_.reset();  // at once: a round without timers would never end
+    // Forget the probe before anything can throw, because a probe without timers would never end.
+    round_.reset();
     context_.adjust_health(health_delta);
     context_.metrics.sample("memberlist.probeNode", now - sent);
     if (tick_is_pending_) start_next_round(now, out);

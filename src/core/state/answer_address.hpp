@@ -1,5 +1,5 @@
-// Where the answer to a ping goes: the source that we name in our pings, and the one named in a
-// peer's.
+// A ping names a source address, to which its ack is sent. These functions fill in that source for
+// our pings, and read it from a peer's.
 #pragma once
 
 #include "core/state/node_context.hpp"
@@ -7,7 +7,8 @@
 
 namespace memberlist::core {
 
-// The address that we advertise. Holds views into our own record; valid until that changes.
+// The source to name in our pings: the address that we advertise. The result holds views into our
+// own record, and is valid until that record changes.
 inline wire::Source source_of(const NodeContext& context) {
     const Member& self = context.self_member();
     return {.address = self.address().ip.wire_bytes(), .port = self.address().port, .name = self.name()};

@@ -36,6 +36,8 @@ void SessionTable::erase(StreamId id) {
     push_pulls_.remove(session->peer.ip, id);
     deadlines_.cancel(session->deadline);
     sessions_.erase(id);
+    MEMBERLIST_ASSERT(push_pulls_.total() <= accepted_.total() && accepted_.total() <= sessions_.size());
+    MEMBERLIST_ASSERT(!sessions_.empty() || (held_bytes_ == 0 && held_by_source_.empty()));
 }
 
 void SessionTable::renew_deadline(StreamId id, TimePoint due) {
@@ -46,7 +48,8 @@ void SessionTable::renew_deadline(StreamId id, TimePoint due) {
 
 void SessionTable::hold(Session& session, std::size_t bytes) {
     if (bytes == 0) return;
-    // First, because it may fail for lack of memory.
+    // Update the map first, because it may run out of memory, and the counts must then stay
+    // unchanged.
     if (session.is_accepted()) held_by_source_[StreamSlots::source_of(session.peer.ip)] += bytes;
     session.held_bytes += bytes;
     held_bytes_ += bytes;
@@ -59,12 +62,14 @@ void SessionTable::release(Session& session, std::size_t bytes) {
     held_bytes_ -= bytes;
     if (!session.is_accepted()) return;
     const auto source = held_by_source_.find(StreamSlots::source_of(session.peer.ip));
+    MEMBERLIST_ASSERT(source != held_by_source_.end() && source->second >= bytes);
     source->second -= bytes;
     if (source->second == 0) held_by_source_.erase(source);
 }
 
 void SessionTable::mark_push_pull(StreamId id) {
     Session& session = *find(id);
+    MEMBERLIST_ASSERT(session.is_accepted() && !session.is_push_pull);
     session.is_push_pull = true;
     push_pulls_.add(session.peer.ip, id);
 }
@@ -113,7 +118,8 @@ Result<bool> Outgoing::advance(TimePoint now, core::Swim& swim, StateBlocks& blo
         if (!swim.encode(*state_)) return false;
         framed_.emplace(config_, cipher_, std::move(state_->message), role_,
                         wire::KnownParts{std::move(blocks_), std::move(state_->part_ends)});
-        // A member list always shrinks, but the application's state may be compressed already.
+        // Compression always shrinks a member list, but the application's state may be compressed
+        // already.
         const bool is_mostly_user_state = state_->user_state.size() > 4 * swim.state().members.bytes();
         if (is_mostly_user_state && !state_->is_in_parts) framed_->skip_futile_compression();
         state_.reset();

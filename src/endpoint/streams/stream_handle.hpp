@@ -1,4 +1,5 @@
-// StreamHandle: what a conversation may do with its stream, for the length of one call.
+// StreamHandle: lets a Conversation send on its stream and report results. It is valid for the
+// length of one call.
 #pragma once
 
 #include "base/function_ref.hpp"
@@ -17,9 +18,10 @@ public:
     StreamId id() const { return id_; }
     TimePoint now() const { return now_; }
     const SocketAddress& peer() const { return session_.peer; }
-    // Of the member that we dialed; empty where it is not known.
+    // The name of the member that we dialed. Empty if the name is not known.
     const std::string& name() const { return session_.name; }
-    // Whether note_join() was called for a stream that we accepted after we dialed this peer.
+    // Whether a join has reached us on a stream that we accepted after we dialed this peer
+    // (note_join()).
     bool was_joined_since_dial() const;
     void note_join();
     // Whether a part of the peer's message has arrived.
@@ -31,7 +33,7 @@ public:
     // the message cannot be sealed, or all streams together hold too many bytes, the driver closes
     // the stream and calls on_failure().
     void send(FunctionRef<void(Bytes&)> encode);
-    // The same for our full state, which takes several steps in a large cluster.
+    // Like send(), for our full state, whose encoding takes several steps in a large cluster.
     void send_local_state(bool join);
     // Sends a push/pull that lists nobody, to see what the peer lists.
     void send_empty_state();
@@ -39,7 +41,7 @@ public:
     void renew_deadline();
     // Ends an operation of the application.
     void report(Finish finish) { out_.push(std::move(finish)); }
-    // Hands a message of a kept stream to the shell.
+    // Reports a message received on a KeptStream to the endpoint's owner, as a KeptReport.
     void report_kept(BytesView message);
 
 private:

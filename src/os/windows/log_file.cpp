@@ -53,7 +53,8 @@ bool LogFile::open(const std::string& path) {
 
 int LogFile::descriptor() const { return ::_fileno(file_.get()); }
 
-// Of the devices for characters, only the console and NUL can be opened by mistake.
+// The only character devices that a user may name by mistake are the console and NUL, so one that
+// is not a console counts as NUL.
 std::optional<LogFile::Status> LogFile::status() const {
     const HANDLE handle = handle_of(descriptor());
     const DWORD type = ::GetFileType(handle);
@@ -81,8 +82,8 @@ bool LogFile::truncate(std::size_t bytes) {
 
 bool LogFile::sync() const { return ::_commit(descriptor()) == 0; }
 
-// Windows renames no file that is open, and a file that we close may not open again. So the caller
-// overwrites it in place.
+// Always fails: Windows renames no file that is open, and a file that we close may not open again.
+// So the caller overwrites the file in place.
 bool LogFile::replace(std::string_view, const char*) { return false; }
 
 }  // namespace memberlist::os

@@ -1,5 +1,5 @@
-// Outputs: what Serf's core asks of its shell (src/serf), in order. The shell performs them after
-// it has released its lock.
+// Outputs: the actions, such as sending or saving, that Serf's core requests instead of doing I/O
+// itself. RunningSerf performs them in order, after it has released its lock.
 #pragma once
 
 #include <string>
@@ -19,7 +19,7 @@ struct SendMessage {
     Bytes message;
 };
 
-// Let memberlist leave, and tell Core::on_node_left().
+// Make memberlist leave the cluster, and call Core::on_node_left() when it has.
 struct LeaveNode {};
 
 // Our leave has ended.
@@ -27,30 +27,32 @@ struct LeaveOver {
     Errc outcome = Errc::ok;
 };
 
-// Ask `claimant` whether it has our name. If so, deliver NameLost.
+// Ask `claimant`, another node that seems to use our node name, whether it really does. If so,
+// deliver the event NameLost to the application.
 struct AskClaimant {
     Member claimant;
 };
 
-// Tell the application.
+// Deliver an event to the application.
 struct Deliver {
     Event event;
 };
 
-// Tell whoever asked the query.
+// Deliver a reply to the caller that started the query.
 struct DeliverReply {
     QueryId query;
     QueryReply reply;
 };
 
-// An intent has been gossiped, or there was no time left, or there is nobody to tell.
+// The gossiping of one of our intents is over: it is complete, or has run out of time, or there is
+// nobody to tell.
 struct IntentSent {
     LamportTime intent = 0;
-    bool is_complete = false;  // false: there was no time left
+    bool is_complete = false;  // false if the gossiping ran out of time
 };
 
-// Save the keys, and tell Core::on_keys_saved(). `time` and `query` name the query that changed
-// them.
+// Save the encryption keys, and then call Core::on_keys_saved(). `time` and `query` identify the
+// query that changed the keys.
 struct SaveKeys {
     LamportTime time = 0;
     std::uint32_t query = 0;

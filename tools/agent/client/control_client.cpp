@@ -17,7 +17,9 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::chrono::seconds leave_timeout{20};  // the agent ends itself earlier
+// How long to wait for a leaving agent to exit. By default, the agent's own limit is shorter,
+// unless it also has to wait for event handlers (see serf_stop_timeout()).
+constexpr std::chrono::seconds leave_timeout{20};
 
 constexpr const char* token_variable = "MEMBERLIST_HTTP_TOKEN";
 
@@ -40,7 +42,7 @@ Result<serf::rpc::Socket> connect_over_tcp(const std::string& address) {
                                           "; does the agent run with --http?"};
 }
 
-// Fills in what the command line leaves open.
+// Fills in the control socket or the HTTP token if the command line does not give it.
 Result<void> complete_address(AgentAddress& agent) {
     if (!agent.http.empty() && !agent.socket.empty())
         return Error{Errc::invalid_argument, "--control cannot be used together with --http"};
@@ -82,7 +84,7 @@ Result<int> send_request(const AgentAddress& agent, const Command& command, cons
     if (agent.http.empty()) return ask_agent_at(agent.socket, method, target, body, on_part);
     const auto socket = connect_over_tcp(agent.http);
     if (!socket) return socket.error();
-    // The connection is not encrypted, so the token goes only where it is needed.
+    // The connection is not encrypted, so send the bearer token only with commands that require it.
     const std::string token = command.changes || command.is_private ? agent.token : "";
     auto status = ask_agent_on({*socket, agent.http, agent.http, token}, method, target, body, on_part);
     if (!status && command.follow == nullptr) status.error().detail += "; is this the port of its --http?";
@@ -124,7 +126,9 @@ Result<Json> answer_of(const AgentAddress& agent, const Command& command, const 
 
 // Prints the data of server-sent events, a line each, until the agent ends.
 Result<void> print_stream(const AgentAddress& agent, const Command& command, const Json& arguments) {
-    std::string rest;  // also keeps a refusal, which has no empty line
+    // Text that is not printed yet. An empty line ends each server-sent event. An error answer has
+    // no empty line, so it stays in this buffer whole.
+    std::string rest;
     return receive_answer(agent, command, arguments, rest, [&] {
         for (std::size_t end = rest.find("\n\n"); end != rest.npos; end = rest.find("\n\n")) {
             constexpr std::string_view prefix = "data: ";
@@ -184,7 +188,7 @@ Result<void> run_from_client(const Command& command, const Json& arguments, Agen
     if (command.postscript != nullptr && !as_json) {
         if (const std::string line = command.postscript(call, arguments); !line.empty()) print_note(line);
     }
-    // So that a script may start the next agent on the same port.
+    // Wait until the agent has exited, so that a script can start the next one on the same port.
     if (command.ends_agent && !wait_for_agent_to_end(agent))
         return Error{Errc::timed_out, "the agent has not stopped yet"};
     return {};

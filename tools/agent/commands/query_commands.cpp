@@ -11,8 +11,9 @@ namespace memberlist::agent {
 
 namespace {
 
-// The command `query` holds a thread until its time is over, even if the client has gone. The limit
-// is also shorter than our client waits for an answer.
+// Limits a query's timeout, because the command `query` holds a thread until the timeout, even if
+// the client has gone. The limit is also shorter than the time that our command-line client waits
+// for an answer.
 constexpr std::chrono::seconds query_timeout_max{50};
 
 Result<serf::QueryOptions> query_options_in(const Json& arguments, std::uint8_t relays_max) {
@@ -94,7 +95,8 @@ Result<Json> answer_query(CommandContext& node, const Json& arguments) {
     return when_done(serf_in(node).respond(*query, as_bytes(answer)), "answered");
 }
 
-// `relays`, `timeout`: Serf's RPC has no limits on them.
+// Returns the arguments of `query`. The caller supplies `relays` and `timeout`, because our own
+// command limits their values, and `serf query` does not.
 std::vector<Argument> query_arguments(const Argument& relays, const Argument& timeout) {
     return {
         {"name", Arg::required, "Name of the query"},
@@ -144,7 +146,8 @@ std::vector<Command> query_commands() {
                        {"answer", Arg::required, "The answer"}},
          .needs = Needs::serf,
          .changes = true,
-         .not_found = Errc::timed_out,  // the id is not that of an open query
+         // respond() reports `timed_out` if no open query has this id.
+         .not_found = Errc::timed_out,
          .run = answer_query},
     };
 }

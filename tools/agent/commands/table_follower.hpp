@@ -1,7 +1,9 @@
-// TableFollower: the stream of `table watch` for one client.
+// TableFollower produces the stream of changes that one client of the command `table watch`
+// receives.
 //
-// It compares snapshots when its client is ready for more, so a slow client loses nothing, and at
-// most one difference waits for it. One thread at a time may call it.
+// Whenever the client is ready for more, it compares a new snapshot of the table with the previous
+// one. So a slow client loses nothing, and only the changes between two snapshots are ever queued.
+// One thread at a time may call it.
 #pragma once
 
 #include <atomic>
@@ -13,17 +15,19 @@
 
 namespace memberlist::agent {
 
-// An entry, or its end, as streams and answers have it.
+// Returns the JSON form of an entry, as streams and answers show it. The value of a removed entry
+// is null.
 Json entry_json(const TableChange& change);
 
 class TableFollower {
 public:
     struct Options {
-        std::string key;          ///< Empty: all keys.
-        bool wants_mark = false;  ///< Whether to mark the end of the existing entries.
+        std::string key;  ///< The only key to follow; empty means all keys.
+        /// Whether to send the event `caught_up` once the client has all existing entries.
+        bool wants_mark = false;
     };
 
-    // `feed` wakes the server, and must outlive this object.
+    // When the table changes, `feed` is used to wake the HTTP server. It must outlive this object.
     TableFollower(AgentTables::Lease table, Options options, EventFeed& feed);
 
     // Returns the next server-sent events, or an empty text if there are none yet.
@@ -31,7 +35,8 @@ public:
 
 private:
     enum class Mark {
-        not_owed,         ///< The client has not asked for it, or has it.
+        /// The client has not asked for the `caught_up` mark, or has already received it.
+        not_owed,
         awaits_catch_up,  ///< The table may still lack entries.
         follows_unsent,   ///< The client has all existing entries once `unsent_` is empty.
     };
@@ -44,7 +49,8 @@ private:
     TableSnapshot seen_;
     std::deque<TableChange> unsent_;
     std::atomic<bool> has_news_{true};
-    TableWatch watch_;  // last, because its handler uses the others
+    // Declared last, so that it is destroyed first: its handler uses the other members.
+    TableWatch watch_;
 };
 
 }  // namespace memberlist::agent

@@ -1,4 +1,5 @@
-// Serf's events as lines of the agent's output; see event_lines.hpp.
+// Converts Serf's events into the fields of the agent's output lines; event_lines.hpp formats the
+// lines.
 #pragma once
 
 #include <utility>
@@ -10,7 +11,8 @@
 
 namespace memberlist::agent {
 
-// One entry for each line: its event, and the fields. An event about several members has several.
+// Returns the event name and the fields of each output line for `event`. An event about several
+// members has one line per member.
 std::vector<std::pair<const char*, Json>> serf_fields(const serf::Event& event, std::size_t members,
                                                       const EventStyle& style);
 

@@ -1,5 +1,5 @@
-// The lines that report events, as text or JSON. docs/agent.md defines the format, which
-// go-peer shares. Thread-safe.
+// Formats events as lines of text or JSON. docs/agent.md defines the format, which go-peer, the Go
+// program of our interoperability tests, also prints. Thread-safe.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -34,7 +34,7 @@ std::string event_line(const EventStyle& style, tools::LineClock::Time time, con
 std::string event_lines(const Event& event, std::size_t members, const EventStyle& style,
                         tools::LineClock::Time time);
 
-// Adds the field `meta`, and in JSON `meta_hex` if that is no text.
+// Adds the field `meta`, and in JSON `meta_hex` if the metadata is not UTF-8.
 void add_meta(const Node& node, const EventStyle& style, Json& fields);
 // The fields `node` and `address`.
 Json node_fields(const Node& node, const EventStyle& style);

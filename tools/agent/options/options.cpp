@@ -19,7 +19,8 @@ const std::string* nameless_seed(const Config& config) {
     return seed == config.seeds.end() ? nullptr : &*seed;
 }
 
-// Go: command.go setupAgent.
+// Applies --iface: binds to that interface's address unless --bind names one (Go: command.go
+// setupAgent).
 Result<void> bind_to_interface(Options& options) {
     if (!options.interface_name) return {};
     const auto ip = host_address("interface:" + *options.interface_name);
@@ -30,7 +31,8 @@ Result<void> bind_to_interface(Options& options) {
     return {};
 }
 
-// Options that were given take precedence over the preset.
+// Checks --own-cluster and applies its preset, Config::own_cluster(). Options that the user has
+// given take precedence over the preset.
 Result<void> complete_own_cluster(Options& options) {
     Config& config = options.config;
     if ((options.is_own_cluster || config.has_own_key) &&

@@ -1,4 +1,4 @@
-// The options that are made from the library's tables of settings.
+// Generates a command-line option for each row in the library's tables of settings.
 #include <utility>
 
 #include "agent/options/option_row.hpp"
@@ -58,7 +58,7 @@ OptionRow option_of(const Setting<Owner>& row, const std::string& flag) {
     return option;
 }
 
-// ", wan 5s", for each profile that has a default of its own.
+// Returns the defaults of the profiles that differ from lan, for the help, such as ", wan 5s".
 std::string other_defaults(const Setting<Config>& row) {
     std::string text;
     for (const char* const profile : {"wan", "local", "fast"}) {
@@ -127,7 +127,8 @@ OptionRows setting_options() {
         rows.push_back(option_of(row, flag_of("table-" + std::string(row.name))));
     for (const Setting<serf::Config>& row : settings::of_serf) {
         rows.push_back(option_of(row, flag_of(row.name)));
-        // The name --protocol is taken by memberlist's version.
+        // The option for Serf's protocol version gets only the setting's alternative name, because
+        // --protocol already sets memberlist's protocol version.
         if (row.name == "protocol") rows.back().names = flag_of(row.flag.name);
         rows.back().rules.needs = "--serf";
     }
