@@ -15,10 +15,18 @@ import single_operations  # noqa: E402
 PARTS = {"benchmarks": single_operations, "benchmarks-live": running_nodes}
 
 
+def machines_table(origins: list[tuple[str, dict]]) -> str:
+    subjects: dict[str, list[str]] = {}
+    for subject, circumstances in origins:
+        subjects.setdefault(files.described(circumstances), []).append(subject)
+    rows = [f"| {machine} | {'; '.join(dict.fromkeys(names))} |" for machine, names in sorted(subjects.items())]
+    return "\n".join(["| Machine and versions | What it measures |", "|---|---|", *rows])
+
+
 def pages() -> dict[pathlib.Path, str]:
     measured = [(part, results) for name, part in PARTS.items() if (results := files.load(name))]
-    machines = sorted({files.described(origin) for part, results in measured for origin in part.origins(results)})
-    parts = {"machine": f"Measured with release builds on: {'; '.join(machines)}.\n"
+    origins = [origin for part, results in measured for origin in part.origins(results)]
+    parts = {"machine": f"The figures come from release builds on these machines:\n\n{machines_table(origins)}\n\n"
                         "[benchmarks.json](benchmarks.json) and [benchmarks-live.json](benchmarks-live.json) hold the figures of\n"
                         "`scripts/bench`, except those about dskit, and name the commit of each."}
     for part, results in measured:

@@ -77,12 +77,13 @@ ten sizes, evenly spaced on a logarithmic scale, to each of the other nine. The 
 TIMEOUTS = """\
 
 Requests have a timeout of 1 s, except with `net/rpc` and the TCP echo, which have none. The time of a request that times out is charged to
-the successful ones. Requests that timed out: {timeouts}.
+the successful ones. {timeouts}
 """
 BUFFERS = """\
 
-Once a node has started, the script clamps the buffers of its UDP sockets (`SO_RCVBUF` and `SO_SNDBUF`) to the {size:,} bytes that a stock
-Linux kernel allows. It treats all programs alike, and changes no setting of the host.{scope}
+{scope}, the script clamps the buffers of each node's UDP sockets
+(`SO_RCVBUF` and `SO_SNDBUF`) to the {size:,} bytes that a stock Linux kernel allows. It does so once the node has started, treats all
+programs alike, and changes no setting of the host.{others}
 """
 GUEST = """\
 ## A guest among 5,000 Serf members
@@ -257,8 +258,21 @@ COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "lost": (LOST, L
                "tables": (TABLES, TABLES_LINES, "chitchat")}
 
 
-def origins(results: dict) -> list[dict]:
-    return list(results.values())
+# What the manual calls the figures of a row, if not by the row's name.
+SUBJECTS = {"messages": "floods of messages", "start": "the time to start", "steps": "the longest step", "rest": "idle nodes",
+            "table": "private memory", "many": "2,000 nodes", "detection": "detection time", "lost": "lost hosts",
+            "payloads": "requests, members and tables", "guest": "a guest among Serf members", "lookups": "finding members",
+            "requests": "rates of requests", "tables": "tables beside chitchat", "changes": "joins and leaves", "sizes": "idle nodes"}
+
+
+def subject(row: str) -> str:
+    """Rows such as "changes-go" and "changes-cpp" share a subject."""
+    return SUBJECTS.get(row.partition("-")[0], row)
+
+
+def origins(results: dict) -> list[tuple[str, dict]]:
+    """Returns each subject with the circumstances of its measurement."""
+    return [(subject(name), row) for name, row in results.items()]
 
 
 def without_releases(results: dict) -> dict:
@@ -292,8 +306,11 @@ def buffers(results: dict) -> str:
     clamped = [name for name, row in results.items() if "socket_bytes" in row]
     if not clamped:
         return ""
-    scope = f"\nThat holds for these parts (`--only`): {', '.join(clamped)}. The others were measured with the host's limits."
-    return BUFFERS.format(size=results[clamped[0]]["socket_bytes"], scope=scope if len(clamped) < len(results) else "")
+    size = results[clamped[0]]["socket_bytes"]
+    if len(clamped) == len(results):
+        return BUFFERS.format(size=size, scope="In each measurement", others="")
+    parts = ", ".join(f"`{name}`" for name in clamped)
+    return BUFFERS.format(size=size, scope=f"For the benchmarks {parts}", others=" The other figures are measured with the host's limits.")
 
 
 def lookups_section(ours: dict, peer: dict) -> str:
@@ -332,7 +349,8 @@ def payloads_section(columns: dict[str, dict]) -> str:
     if "timeouts" in any_work:
         timeouts = [f"{run['timeouts']:,} of {run['calls']:,} ({name}, {work})"
                     for name, column in columns.items() for work, run in column.items() if run["timeouts"]]
-        text += TIMEOUTS.format(timeouts="; ".join(timeouts) or "none")
+        remark = f"The figures include these timeouts: {'; '.join(timeouts)}." if timeouts else "The table has no such request."
+        text += TIMEOUTS.format(timeouts=remark)
     return text
 
 

@@ -33,8 +33,8 @@ errors from the application.
 """
 
 
-def origins(results: dict) -> list[dict]:
-    return [results["circumstances"], results["memory_circumstances"]]
+def origins(results: dict) -> list[tuple[str, dict]]:
+    return [("speed of single operations", results["circumstances"]), ("resident memory", results["memory_circumstances"])]
 
 
 def summary(results: dict) -> dict[str, str]:
