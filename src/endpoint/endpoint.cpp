@@ -79,8 +79,8 @@ void Endpoint::on_datagram(TimePoint now, const SocketAddress& from, BytesView d
     complete_step(now, out);
 }
 
-// Checked before anything is read, even the label. Go has no such list: its CIDRsAllowed is about
-// members and checks the source of alive messages only (read_message).
+// The source is checked against `allowed_sources` before anything is read, even the label. Go has
+// no such list: its CIDRsAllowed checks only the source of alive messages (see read_message).
 bool Endpoint::refuses_source(const SocketAddress& from, std::string_view message) {
     if (allows_source(from.ip)) return false;
     swim_.peer_log().drop_error(Errc::refused_by_policy, LogLevel::debug, message, from);
@@ -242,7 +242,7 @@ void Endpoint::end(TimePoint now, OpId operation, Errc reason, Actions& out) {
         joins_.cancel(*join, reason, out);
     }
     streams_.cancel(now, operation, reason, out);
-    out.make_room();  // or else the end of a timer could be lost
+    out.make_room();  // so that a lack of memory cannot lose the Finish of a forgotten timer
     if (timers_.forget(operation)) out.push(Finish{.operation = operation, .error = reason});
     readiness_.end(operation, reason, out);
     swim_.cancel(operation, reason, effects_);
@@ -279,9 +279,10 @@ bool Endpoint::remove_failed_node(TimePoint now, std::string_view name, Actions&
 // --- effects to actions --------------------------------------------------------------------------
 
 void Endpoint::perform_effects(TimePoint now, Actions& out) {
-    last_datagram_.reset();  // `out` may have been cleared
-    // By position: a stream that cannot be opened may add effects. After a lack of memory, the next
-    // call goes on from there. An event or a result is taken only when there is room for it.
+    last_datagram_.reset();  // its bytes lie in `out`, which may have been cleared
+    // The loop uses an index, because a stream that cannot be opened may add effects, and because
+    // the next call goes on from that index after a lack of memory. An effect is taken only once
+    // `out` has room for its action.
     while (performed_ < effects_.list().size()) {
         out.make_room();
         core::Effect effect = std::move(effects_.list()[performed_++]);
@@ -341,7 +342,7 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
             [&](core::SendPacket& packet) { send_packet(packet, out); },
             [&](core::StartPushPull& request) { begin_push_pull(now, request, out); },
             [&](core::StartStreamPing& ping) {
-                if (ping.deadline <= now) return;  // a late step: its time is over before it begins
+                if (ping.deadline <= now) return;  // this step is late, and the probe is over
                 streams_.open(now, ping.to, ping.name, std::make_unique<StreamPing>(swim_, effects_, ping),
                               out);
             },
@@ -361,7 +362,7 @@ void Endpoint::send_packet(const core::SendPacket& packet, Actions& out) {
     if (packet.message_count == 0) return;  // there was no memory for its message
     if (!packet.is_repeat || !last_datagram_) write_packet(packet, out);
     if (!last_datagram_) return;
-    // Go adds the label header after it has counted.
+    // Go's metric leaves out the label header, which Go adds after counting.
     swim_.state().metrics.count("memberlist.udp.sent",
                                 last_datagram_->size - wire::label_overhead(config_.frame.label));
     last_datagram_->to = packet.to;

@@ -75,7 +75,7 @@ struct EndpointConfig {
     /// How often a node that has peers checks its seeds for nodes that are not in its member list.
     /// Zero means never.
     Duration seed_rejoin_interval{};
-    /// See Config::founding_delay.
+    /// How long a node that is one of its own seeds tries the others before it founds a cluster.
     Duration founding_delay{};
     /// Whether the application has to name each node that it joins, pings or sends to (Go:
     /// RequireNodeNames).

@@ -31,7 +31,8 @@ struct JoinsBench {
     void on_failure(const JoinAttempt& attempt, const Error& error) {
         all.report(attempt, [&](AddressJoin& join) { join.on_failure(error); });
     }
-    // The peer's reply does not list us, so a check follows: at once, or after a pause until `time`.
+    // The peer's reply does not list us, so a check follows: at once, or after a pause until
+    // `time`.
     void ask_again(const JoinAttempt& attempt, std::optional<TimePoint> time = {}) {
         on_reply(attempt);
         const auto pause = time ? std::optional(time->time_since_epoch()) : std::nullopt;

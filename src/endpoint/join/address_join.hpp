@@ -53,7 +53,8 @@ class AddressJoin {
 public:
     enum class State : std::uint8_t {
         queued,  ///< The exchange next() waits for its turn.
-        /// We only fetch the peer's members, because the address may have passed to another cluster.
+        /// We only fetch the peer's members, because the address may have passed to another
+        /// cluster.
         looking,
         pushing,  ///< We make the push/pull that joins, with our whole member table.
         /// We have restarted, and the peer listed us as dead or left at an incarnation that was not
@@ -91,8 +92,8 @@ public:
     // A function that calls one of the on_ functions.
     using Input = std::function<void(AddressJoin&)>;
 
-    // `name`: the name of the peer, if the seed has one. `look_suffices`: a look that lists us makes
-    // the push unnecessary, because we do not need the peer's members.
+    // `name`: the name of the peer, if the seed has one. `look_suffices`: a look that lists us
+    // makes the push unnecessary, because we do not need the peer's members.
     AddressJoin(std::string name, bool look_suffices)
         : name_(std::move(name)), look_suffices_(look_suffices) {}
 

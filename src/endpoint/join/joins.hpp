@@ -76,7 +76,8 @@ private:
     // Lets the same failure into the log once an hour: a node that is alone tries twice a minute.
     RepeatFilter failures_logged_{120};
     std::map<JoinId, Entry> joins_;
-    std::multimap<TimePoint, JoinAttempt> paused_;  // the pausing addresses, by the end of the pause
+    // The pausing addresses, by the end of the pause.
+    std::multimap<TimePoint, JoinAttempt> paused_;
     std::uint64_t last_id_ = 0;
     bool has_dialed_ = false;
 };

@@ -16,8 +16,8 @@ Duration wait_for(OpenSeed seed, Duration probe_timeout) {
 ReadyVerdict decide_ready(const ReadyFacts& facts, Duration probe_timeout) {
     // A seed tells us its members before it decides about us.
     if (facts.seed_status == SeedStatus::doubted) return ReadyVerdict::not_joined;
-    // Nodes with the same wrong key accept each other, so being accepted is not enough. But a single
-    // seed with a wrong key must not keep a larger cluster from becoming ready.
+    // Nodes with the same wrong key accept each other, so being accepted is not enough. But a
+    // single seed with a wrong key must not keep a larger cluster from becoming ready.
     if (facts.rejections.refusals >= facts.members) return ReadyVerdict::outvoted;
     // The first seed to answer may be another newcomer that knows nobody.
     if (facts.since_first_dial.value_or(Duration::zero()) < wait_for(facts.open_seed, probe_timeout))

@@ -23,8 +23,10 @@ namespace memberlist::endpoint {
 struct JoinOptions {
     std::size_t parallel_max = 1;        ///< How many addresses may be running at a time.
     std::size_t seed_addresses_max = 1;  ///< A seed's further addresses are reported as a failure.
-    std::uint64_t turn = 0;              ///< The place in the queue to take from, modulo its length.
-    bool stops_at_success = false;       ///< Once an address is joined, the queued ones are dropped.
+    /// The place in the queue to take from, modulo its length.
+    std::uint64_t turn = 0;
+    /// Once an address is joined, the queued ones are dropped.
+    bool stops_at_success = false;
     /// The join looks for a node that does not list us yet. It waits until all seeds are resolved,
     /// leaves out the addresses of members, and drops the other addresses once it has found one.
     bool seeks_stranger = false;
@@ -54,8 +56,8 @@ public:
 
     // The queued address whose turn it is, if the limit on parallel attempts allows another one.
     std::optional<SocketAddress> next_address() const;
-    // Calls `input` with the AddressJoin of `address`, and then acts on its new state. `may_redial`:
-    // whether the address is tried again if the input shows that it leads back to us.
+    // Calls `input` with the AddressJoin of `address`, and then acts on its new state.
+    // `may_redial`: whether the address is tried again if the input shows that it leads back to us.
     void update(const SocketAddress& address, const AddressJoin::Input& input, bool may_redial);
     // Completes the join. Each lookup and each open address fails with `timed_out`, except for an
     // address that then counts as joined (AddressJoin::Evidence::deadline).

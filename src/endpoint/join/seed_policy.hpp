@@ -21,7 +21,8 @@
 // - all its seeds lead to the node itself, whatever `founding_delay` says; or
 // - one address leads to the node itself, and every other address has been dialed in vain by a join
 //   that began after `founding_delay`.
-// decide_ready() can still hold such a founder back, because of the ways in which seeds have failed.
+// decide_ready() can still hold such a founder back, because of the ways in which seeds have
+// failed.
 #pragma once
 
 #include "core/swim.hpp"
@@ -49,7 +50,8 @@ struct JoinPlan {
     OpId operation{};        ///< For `requested`: the operation that ends with the join.
     bool had_peers = false;  ///< For `requested`: whether we already were in a cluster.
     std::optional<TimePoint> deadline{};
-    std::uint64_t turn = 0;  ///< For `seed_rejoin`: a random number that selects the address to try.
+    /// For `seed_rejoin`: a random number that selects the address to try.
+    std::uint64_t turn = 0;
     /// Called after each joined address, with the summary that a timeout would give at that moment.
     std::function<void(JoinSummary)> on_progress{};
     /// For `alone`: the join begins before Config::founding_delay has passed.
