@@ -1,5 +1,6 @@
 // Config::events, on virtual time.
 #include "serf/channel_writer.hpp"
+#include "serf/detail/async_calls.hpp"
 #include "unit/serf/serf_cluster.hpp"
 #include "unit/serf/snapshot_folder.hpp"
 
@@ -135,6 +136,33 @@ TEST_CASE("a channel ends with its queued events, even those that were still bei
     CHECK(events.next()->sequence == 1);
     CHECK(std::get<UserEvent>(events.next()->event).name == "last");
     CHECK(events.next().error().code == Errc::shutting_down);
+}
+
+TEST_CASE("a channel ends only when the snapshot is whole, so that its reader may then exit") {
+    const SnapshotFolder folder;
+    Network network;
+    EventChannel events;
+    Config config = with_channel("a", events);
+    config.snapshot_path = folder.path();
+    Serf node = create_in(network, config).value();
+    network.run_for(1s);
+    std::optional<Serf> other;
+    {
+        const FullDisk full(folder.read().size());
+        Config joiner = named("b");
+        joiner.node.seeds = {"a"};
+        other = create_in(network, joiner).value();
+        network.run_for(1s);
+    }
+    REQUIRE(read_all(events).size() == 2);
+    REQUIRE_THAT(folder.read(), !Catch::Contains("alive: b "));
+
+    std::string at_end;
+    ::memberlist::detail::ChannelReader reader(events);
+    reader.start_wait(reader.reserve(), [&](std::error_code) { at_end = folder.read(); });
+    node.shutdown();
+    network.run_for(1s);
+    CHECK_THAT(at_end, Catch::Contains("alive: b "));
 }
 
 TEST_CASE("a channel ends even if its node has stopped before create() returns") {
