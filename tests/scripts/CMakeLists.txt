@@ -14,6 +14,7 @@ memberlist_test(unit "tidy: every test has one label"
 memberlist_test(unit "tidy: the count at the end of a run names failed and skipped tests"
     ${CMAKE_CURRENT_SOURCE_DIR}/results.sh)
 memberlist_test(unit "tidy: scripts/ci runs every lane, even after one has failed" ${CMAKE_CURRENT_SOURCE_DIR}/lanes.sh)
+memberlist_test(unit "tidy: a batch of cases passes only if all of them do" ${CMAKE_CURRENT_SOURCE_DIR}/batches.sh)
 memberlist_test(unit "tidy: builds use the cores that memory and containers allow" ${CMAKE_CURRENT_SOURCE_DIR}/jobs.sh)
 memberlist_test(unit "tidy: scripts/test builds and runs what its options select" ${CMAKE_CURRENT_SOURCE_DIR}/selection.sh)
 memberlist_test(unit "tidy: the static agent gets Debian's security updates" ${CMAKE_CURRENT_SOURCE_DIR}/debian_sources.sh)

@@ -23,6 +23,7 @@ passed="echo '<testsuite><testcase name=\"a\" status=\"run\"/></testsuite>'"
 printf '#!/bin/sh\necho go1.26.0\n' >bin/go && chmod +x bin/go
 stub scripts/test "$passed >build/dev/results.xml"
 stub bin/ctest "while [ \"\$1\" != --output-junit ]; do shift; done; $passed >\"\$2\""
+stub scripts/checks/batches "$passed >\"\$1\""
 
 ci() {
     code=0
@@ -41,6 +42,7 @@ holds "it calls scripts/test" grep -qx 'test ' calls
 holds "and then the default tests of any folder but those for sanitizers" grep -q 'mixed tests in tests/new (dev)' output
 holds "it builds them first" grep -q '^build dev .* tests/new/all$' calls
 holds "the unit tests run with sanitizers" grep -q 'tests in tests/unit .*(asan)' output
+holds "and in batches" grep -q '^batches .*label-regex ^(unit|loopback). --label-exclude ^(full|long)' calls
 holds "but the long ones without" grep -q 'long tests in tests/unit (dev)' output
 holds "the other lanes leave out the label full" test "$(grep '^ctest' calls | grep -vc 'label-exclude [^ ]*full')" = 1
 holds "checks without a build come first" test "$(grep -m 1 -oE '^(lint|test|build)' calls)" = lint
