@@ -30,7 +30,7 @@ void AddressJoin::on_reply(const JoinReply& reply) {
     const auto& record = reply.record;
     const bool is_here = record && record->is_here;
     if (is_here && record->state == NodeState::alive && record->incarnation == reply.incarnation) {
-        // Any other node lists itself, too. So a proxy or a service address has led back to us.
+        // A reply that lists only our name is our own, because any other node would list itself.
         if (!reply.lists_others) return on_led_back();
         if (reply.may_be_ours) return await_merge(State::asking_own_name);
         return join(state_ == State::pushing ? Evidence::first_reply : Evidence::later_reply);
@@ -38,13 +38,14 @@ void AddressJoin::on_reply(const JoinReply& reply) {
     const bool lists_us_as_gone = is_here && !record->is_live();
     const bool was_in_vain = lists_us_as_gone && record->incarnation >= reply.told_incarnation;
     if (was_in_vain && state_ == State::pushing) return await_merge(State::pushing_again);
-    // A peer that lists us as gone gets no ping. If it has refused us, it may answer the ping with
-    // the news of our death, and our refutation would get us in past its merge delegate.
+    // A peer that lists us as gone gets no ping. It would answer with the news of our death, and
+    // our refutation would make us its member even if its merge delegate has refused us.
     await_merge(State::checking, !lists_us_as_gone);
 }
 
 void AddressJoin::judge_check(const JoinReply& reply) {
-    constexpr std::uint8_t inconclusive_checks_max = 4;  // then 1, 2, 4 and 8 rounds of gossip pass
+    // Pauses of 1, 2, 4 and 8 rounds of gossip lie between the five checks.
+    constexpr std::uint8_t inconclusive_checks_max = 4;
     const auto& record = reply.record;
     if (record && record->is_here && record->is_live()) return join(Evidence::later_reply);
     if (!reply.may_be_balanced) return fail(refusal_of(record));
@@ -61,8 +62,9 @@ void AddressJoin::on_own_name_asked(bool is_acked) {
     if (state_ == State::asking_own_name) is_acked ? on_led_back() : join(Evidence::not_ourselves);
 }
 
-// An address that we do not advertise has led back to us. If it belongs to a load balancer, the
-// next connection may reach a member, and we must not found a second cluster beside that member's.
+// The address has led back to us, although it is not our advertised one, which Endpoint never
+// dials. If it belongs to a load balancer, the next connection may reach a member, and we must not
+// found a second cluster beside that member's.
 void AddressJoin::on_led_back() {
     constexpr std::uint8_t returns_max = 12;
     if (!may_redial_ || ++returns_ == returns_max) return fail(Errc::own_address);

@@ -7,19 +7,22 @@
 // mergeRemoteState). So the first reply can prove that the peer lists us, but not that it has
 // refused us. Once the peer has closed the stream, it has merged our state, and we ask it again.
 //
-//             ┌───► looking ──── we may join ──────────────────────────────────┐
+// Each of the five exchanges has a stream of its own, and waits for its turn in `queued`. The first
+// one is a push, or a look before that. Its result decides which exchange comes next:
+//
+//             ┌───► looking ────────── the cluster may be joined ──────────────┐
 //             ├───► pushing ────────┐                                          │
 //   queued ───┼───► pushing_again ──┼─ no proof ─► awaiting_merge ─► pausing ──┼──► queued
-//      │      ├───► checking ───────┘                    └─────────────────────┤
-//      ▼      └───► asking_own_name ─── a load balancer may have led back ─────┘
+//      │      ├───► checking ───────┘                    └─ nothing to await ──┤
+//      ▼      └───► asking_own_name ── the address is ours, but may be redialed ┘
 //   dropped
 //
-// Each exchange can also end in `joined` or `failed`, and a pause can end in `joined`. A deadline
-// or a cancellation ends every other state, too. A push whose reply is our own goes back to
-// `queued` in the same way as `asking_own_name`.
+// The diagram leaves out these arrows. Each exchange can end in `joined` or `failed`, and so can a
+// pause. A broken stream also fails `awaiting_merge`. A deadline or a cancellation ends every
+// state. A push that plainly has our own reply goes on like `asking_own_name` with an ack.
 //
-// Only the on_ functions change the state. They ignore a report that does not fit the state,
-// because a stream may repeat its report after memory has run out. These always hold:
+// Only the on_ functions change the state. A stream's report that does not fit the state is
+// ignored, because a step that has thrown std::bad_alloc may be repeated. These always hold:
 // - `joined` and `failed` are final. Only `joined` has evidence, and only `failed` has an error.
 // - The progress never goes back, and every state with an exchange or a pause has been dialed.
 // - After an inconclusive check, every further exchange is a check.
@@ -40,9 +43,11 @@ namespace memberlist::endpoint {
 struct JoinReply {
     std::optional<core::OwnRecord> record{};  ///< What the peer lists under our name.
     bool lists_others = false;                ///< The peer lists a member of another name.
-    /// Some node has joined us during the exchange, so we may have talked to ourselves.
+    /// No member advertises the address, and some node has joined us during the exchange. So we may
+    /// have talked to ourselves.
     bool may_be_ours = false;
-    /// No member advertises the address, and a load balancer there would have several to choose.
+    /// No member advertises the address, and we have at least two peers. So the address may belong
+    /// to a load balancer that leads each stream to another node.
     bool may_be_balanced = false;
     std::uint32_t told_incarnation = 0;  ///< Our incarnation when the exchange began.
     std::uint32_t incarnation = 0;       ///< Our incarnation now that the reply is merged.
@@ -76,18 +81,22 @@ public:
     enum class Evidence : std::uint8_t {
         /// The reply to a look or to the first push lists us as alive, so the peer knew us before.
         first_reply,
-        /// A reply that lists us as alive may have been our own, but our name got no ack there.
+        /// A reply that lists us as alive may have been our own, but a ping for our name got no ack
+        /// there, for whatever reason.
         not_ourselves,
         /// The reply to a repeated push lists us as alive, or a check lists us as alive or suspect.
         later_reply,
         /// The peer has sent us our own alive message, by gossip or with an ack (core::JoinEcho).
         echo,
-        // The last three are no proof. The peer has answered the push, but no member advertises its
-        // address, so a load balancer may lead the checks to other nodes. Unless those have had
-        // their time to hear of us by gossip, an answered join counts, as it does in Go.
-        check_failed,  ///< A check got no answer. It may have gone to a node that is down.
-        no_gossip,     ///< No check has listed us, but no packet has reached us since the push.
-        deadline,      ///< The deadline came between the first inconclusive check and the last.
+        // The last three are no proof. The peer has answered the push, but a load balancer may lead
+        // the checks to other nodes, which have yet to hear of us by gossip. A check that does not
+        // list us is then inconclusive. Only the fifth one, after 15 rounds of gossip, is taken for
+        // a refusal. Without that refusal, an answered push counts as joined, as it does in Go.
+        check_failed,  ///< A check has ended in an error. It may have gone to a node that is down.
+        /// No packet has reached us since the push, so gossip may not work, and the fifth check is
+        /// no refusal either. It still is one if it lists our name at another address.
+        no_gossip,
+        deadline,  ///< The deadline has come between the first inconclusive check and the fifth.
     };
     // A function that calls one of the on_ functions.
     using Input = std::function<void(AddressJoin&)>;

@@ -58,7 +58,8 @@ void Joins::report(const JoinAttempt& attempt, const AddressJoin::Input& input, 
     const AddressJoin& address = join.addresses().at(attempt.to);
     const State before = address.state();
     join.update(attempt.to, input, policy_.may_redial(plan.kind));
-    // This comes first, so that a repeated report makes up for a timer that had no memory.
+    // The timer is set even without a change of state: if setting it throws std::bad_alloc, the
+    // stream repeats its report.
     if (address.state() == State::pausing) paused_.emplace(address.pause_end(), attempt);
     if (address.state() == before) return;
     if (const std::optional<Error>& error = address.error()) {

@@ -35,8 +35,8 @@ public:
     // Returns the next exchange that the caller has to begin, if a join may make another one now.
     std::optional<JoinAttempt> next_attempt(const core::MemberTable& members, core::MemberId self);
 
-    // Calls `input` with the AddressJoin of the attempt, unless that is over, and acts on its new
-    // state. If the address fails, the log names `cause`, or else the address's own error.
+    // Calls `input` with the AddressJoin of the attempt, and acts on its new state. If the address
+    // fails, the log names `cause`, or else the address's own error.
     void report(const JoinAttempt& attempt, const AddressJoin::Input& input, const Error* cause = nullptr);
     // The node at `seed` has acked our ping, which ends the pauses at that address.
     void on_echo(const SocketAddress& seed, bool lists_us);
@@ -47,7 +47,8 @@ public:
     std::optional<TimePoint> next_deadline() const;
 
     // Reports and forgets the complete joins, in the order in which they began. With
-    // `first_success`, it stops in front of the first one that has succeeded.
+    // `first_success`, it stops in front of the first one that has succeeded, so that the caller
+    // can make the node ready before the application hears of that success.
     enum class Until : std::uint8_t { first_success, last };
     void finish_complete(Actions& out, Until until = Until::last);
     // Ends one join, or all, now.

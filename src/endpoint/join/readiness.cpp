@@ -46,6 +46,7 @@ void Readiness::decide(TimePoint now) {
     ReadyFacts facts = joins_.ready_facts(node_.members);
     // A join that has ended without an address to dial counts as a dial.
     if (!first_dial_ && (joins_.has_dialed() || facts.seed_status != SeedStatus::untried)) first_dial_ = now;
+    // We count ourselves even after a leave.
     facts.members = node_.members.live_count() + (node_.self_member().is_gone() ? 1 : 0);
     facts.has_member_list = node_.has_member_list;
     if (first_dial_) facts.since_first_dial = now - *first_dial_;

@@ -18,16 +18,17 @@ enum class SeedStatus : std::uint8_t {
     untried,     ///< Our first attempt to join the seeds is not over.
     unanswered,  ///< That attempt is over, and no seed has accepted us.
     founder,     ///< No seed has accepted us, and SeedPolicy lets us found the cluster.
-    doubted,     ///< A node has refused us, or has answered and may yet refuse us.
-    accepted,    ///< A node has listed us as a member, now or earlier.
+    doubted,     ///< A node has answered our push, but does not list us, or not yet.
+    accepted,    ///< A join has succeeded, now or earlier.
 };
 
 // How the seeds have turned away one join.
 struct SeedRejections {
-    /// How many addresses have a memberlist node that refused us, for example for its other key.
+    /// How many addresses have a memberlist node that we could not join, for example because its
+    /// key differs, or because a policy on either side forbids it (see is_refusal()).
     std::size_t refusals = 0;
-    bool has_hang_up = false;  ///< A seed has accepted the connection, and closed it unanswered.
-    bool are_we_first_seed = false;
+    bool has_hang_up = false;        ///< A seed has accepted the connection, and closed it unanswered.
+    bool are_we_first_seed = false;  ///< All addresses of the first seed lead to this node.
 };
 
 // The most promising of the seeds that a join in the background is still waiting for.

@@ -17,7 +17,7 @@ RunningJoin::RunningJoin(const JoinOptions& options, const std::vector<std::stri
 
 void RunningJoin::on_resolved(std::size_t seed, const std::string& name,
                               const std::vector<SocketAddress>& addresses, const Rank& rank) {
-    // The seed keeps this error if memory runs out before the end of the function.
+    // Settle the seed with a provisional error, which stays if memory runs out further down.
     if (!on_unresolved(seed, Errc::limit_exceeded)) return;
     SeedState& state = seeds_[seed];
     queue_.reserve(std::bit_ceil(addresses_.size() + addresses.size()));
@@ -91,7 +91,7 @@ void RunningJoin::update(const SocketAddress& address, const AddressJoin::Input&
     if (before == State::looking && std::exchange(has_passed_look_, true)) return join.on_dropped();
     const bool has_found_stranger = join.next() != State::asking_own_name;
     if (options_.seeks_stranger && has_found_stranger) drop_queued();
-    // An address that has begun its exchanges goes ahead of the addresses that have not.
+    // An address that has begun its exchanges returns to the front of the queue.
     queue_.insert(queue_.begin(), address);
 }
 

@@ -4,7 +4,8 @@
 //
 // An address is queued as soon as it is known: an IP literal at once, and the addresses of a host
 // name once they have been looked up. The join is complete when every seed is resolved or has
-// failed, and no address is queued or running. It has succeeded if one address is joined.
+// failed, and no address is queued or running. It has succeeded if is_success() holds for one
+// address.
 //
 // Go: memberlist.go Join, which resolves and tries one seed after the other, without a limit on
 // time. Not thread-safe.
@@ -23,7 +24,8 @@ namespace memberlist::endpoint {
 struct JoinOptions {
     std::size_t parallel_max = 1;        ///< How many addresses may be running at a time.
     std::size_t seed_addresses_max = 1;  ///< A seed's further addresses are reported as a failure.
-    /// The place in the queue to take from, modulo its length.
+    /// The next address is taken from this place in the queue, modulo its length. A random value
+    /// makes repeated joins that try only one address reach all addresses in the end.
     std::uint64_t turn = 0;
     /// Once an address is joined, the queued ones are dropped.
     bool stops_at_success = false;

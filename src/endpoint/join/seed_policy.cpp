@@ -104,7 +104,8 @@ JoinPlan SeedPolicy::join_because_alone(TimePoint now) {
     if (pause < longest_pause) ++attempts_;
     next_ = now + jittered(pause, rng_);
     const TimePoint end_of_delay = alone_since_ + config_.founding_delay;
-    // Where nodes start in order, the next seed starts only after our delay has ended.
+    // Closed ports are expected until shortly after the delay: where nodes start in order, the next
+    // seed starts only once we are ready.
     JoinPlan plan{.kind = JoinKind::alone,
                   .seeds = config_.seeds,
                   .delays_founding = now < end_of_delay,
@@ -118,10 +119,10 @@ JoinPlan SeedPolicy::join_because_alone(TimePoint now) {
     return plan;
 }
 
-// The first checks follow each other closely: nodes that start together often begin as several
+// The first rejoins follow each other closely: nodes that start together often begin as several
 // groups, and a peer that still remembers another node of our name takes us in only later.
 std::optional<JoinPlan> SeedPolicy::rejoin_seeds(TimePoint now) {
-    // How many futile checks the whole cluster makes per `seed_rejoin_interval`.
+    // How many futile rejoins the whole cluster makes per `seed_rejoin_interval`.
     constexpr std::size_t checks_per_interval = 8;
     next_ = now + longest_pause;  // we may be alone by then
     const Duration interval = joins_only_once() ? longest_pause : config_.seed_rejoin_interval;
@@ -132,7 +133,7 @@ std::optional<JoinPlan> SeedPolicy::rejoin_seeds(TimePoint now) {
     }
     bool is_our_turn = false;
     if (is_second_look || now >= seed_rejoin_due_.value_or(now)) {
-        // Each check costs a stranger, or a seed behind a load balancer, a push/pull. So the
+        // Each rejoin costs a stranger, or a seed behind a load balancer, a push/pull. So the
         // members take turns.
         const Backoff pauses{first_pause, interval};
         is_our_turn = is_second_look || pauses.after(attempts_ + 1) < interval || !was_rejoin_futile_ ||
@@ -169,7 +170,7 @@ void SeedPolicy::on_join_over(JoinId id, const JoinPlan& plan, const RunningJoin
         failed_in_.clear();
         return;
     }
-    // A member of a cluster stays one, even if another node refuses a join that was requested.
+    // A refusal does not count if the application has requested the join while we had peers.
     for (const SeedFailure& failure : summary.failures())
         is_refused_ |= failure.error.code == Errc::join_refused && !plan.had_peers;
     if (plan.kind != JoinKind::alone) return;

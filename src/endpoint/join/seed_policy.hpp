@@ -2,13 +2,13 @@
 // cluster. It holds all that outlives a join, and knows no streams. Go has no counterpart; its
 // users write a loop around Join themselves. Not thread-safe.
 //
-// When to join:
-// - A node that is alone, or that was refused, tries its seeds until one accepts it. These are the
-//   configured seeds, and the host names through which the application has joined before. The
-//   pauses grow from one second to half a minute. One attempt begins when `founding_delay` ends.
-// - A node that has peers checks from time to time whether a configured seed leads to a node that
+// When to join ("healing" is the search for lost members, which Config::heal_interval turns on):
+// - A node that is alone, or that was refused, tries its seeds until one accepts it. With healing,
+//   it also tries the host names through which the application has joined before. The pauses grow
+//   from one second to half a minute. One attempt begins when `founding_delay` ends.
+// - A node that has peers tests from time to time whether a configured seed leads to a node that
 //   does not list it, and joins that node. Groups that started apart, because each found other
-//   addresses under the same host name, thus become one cluster. The pauses between these checks
+//   addresses under the same host name, thus become one cluster. The pauses between these rejoins
 //   double until they reach `seed_rejoin_interval`.
 // - Without that interval and without healing, all this ends for good once a seed is reached, as
 //   `retry_join` does in Serf and Consul.
@@ -20,7 +20,7 @@
 // without being canceled, and
 // - all its seeds lead to the node itself, whatever `founding_delay` says; or
 // - one address leads to the node itself, and every other address has been dialed in vain by a join
-//   that began after `founding_delay`.
+//   that began after `founding_delay`. A host name that does not resolve is no obstacle.
 // decide_ready() can still hold such a founder back, because of the ways in which seeds have
 // failed.
 #pragma once
@@ -35,8 +35,8 @@ namespace memberlist::endpoint {
 enum class JoinKind : std::uint8_t {
     /// The application has asked for the join. It tries every address, and ends with a Finish.
     requested,
-    /// A join in the background, because no node has accepted us. It stops at its first success,
-    /// and ends with the event SeedsTried.
+    /// A join in the background, because we have no peers or the seeds have not accepted us. It
+    /// dials no further address after its first success, and ends with the event SeedsTried.
     alone,
     /// A join in the background, although we have peers (Config::seed_rejoin_interval). It tries
     /// one address at a time, and ends with SeedsTried only if it has joined a stranger.
@@ -52,7 +52,7 @@ struct JoinPlan {
     std::optional<TimePoint> deadline{};
     /// For `seed_rejoin`: a random number that selects the address to try.
     std::uint64_t turn = 0;
-    /// Called after each joined address, with the summary that a timeout would give at that moment.
+    /// Called after each joined address, with a summary in which all that is open has timed out.
     std::function<void(JoinSummary)> on_progress{};
     /// For `alone`: the join begins before Config::founding_delay has passed.
     bool delays_founding = false;
@@ -78,7 +78,7 @@ public:
     // `address` has led to a member, or to a node that lists us.
     void on_reached(JoinKind kind, const RunningJoin& join, const SocketAddress& address);
     // Sets whether the latest join is a futile seed_rejoin: one whose node already listed us, or
-    // must not be joined. After such a check, the members take turns with further ones.
+    // must not be joined. After such a rejoin, the members take turns with further ones.
     void set_rejoin_futile(bool is_futile) { was_rejoin_futile_ = is_futile; }
     void on_join_over(JoinId id, const JoinPlan& plan, const RunningJoin& join, bool is_canceled);
 
@@ -116,6 +116,7 @@ private:
     std::size_t attempts_ = 0;                  // how many attempts have lengthened the pause
     std::optional<TimePoint> seed_rejoin_due_;  // present only while we have peers
     bool has_reached_a_host_name_ = false;
+    // The Reconnector wants another look at a seed whose node had only just started at the first.
     bool is_second_look_due_ = false;
     bool was_rejoin_futile_ = false;
     SeedStatus status_ = SeedStatus::untried;  // never `doubted`, which ready_facts() derives
