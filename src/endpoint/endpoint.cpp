@@ -297,11 +297,14 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
     while (const auto attempt = joins_.next_attempt(members(), state().self))
         begin_attempt(now, *attempt, out);
     if (!effects_.list().empty()) perform_effects(now, out);
-    // A failed join can make us the founder, and whoever hears of a successful join expects the
-    // node to be ready. So readiness is decided between the two.
-    joins_.finish_complete(out, Joins::Until::first_success);
-    readiness_.update(now, out);
+    const auto reports = std::ssize(out.list());
     joins_.finish_complete(out);
+    const auto waits = std::ssize(out.list());
+    readiness_.update(now, out);
+    // Whoever hears the result of a join finds a node with peers ready by then. But a founder is
+    // ready only because its join has failed, so it tells of that failure first.
+    const auto first = out.list().begin();
+    if (state().has_peers()) std::rotate(first + reports, first + waits, out.list().end());
     if (const auto request = readiness_.take_request_for_members(now)) begin_push_pull(now, *request, out);
     swim_.pace_gossip(now);
     if (limits_.empty()) return;

@@ -14,7 +14,7 @@
 //             ├───► pushing ────────┐                                          │
 //   queued ───┼───► pushing_again ──┼─ no proof ─► awaiting_merge ─► pausing ──┼──► queued
 //      │      ├───► checking ───────┘                    └─ nothing to await ──┤
-//      ▼      └───► asking_own_name ── the address is ours, but may be redialed ┘
+//      ▼      └───► asking_own_name ── it led back, and may be redialed ───────┘
 //   dropped
 //
 // The diagram leaves out these arrows. Each exchange can end in `joined` or `failed`, and so can a

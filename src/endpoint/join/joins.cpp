@@ -112,12 +112,10 @@ std::optional<TimePoint> Joins::next_deadline() const {
     return next;
 }
 
-void Joins::finish_complete(Actions& out, Until until) {
+void Joins::finish_complete(Actions& out) {
     for (auto next = joins_.begin(); next != joins_.end();) {
         const auto& [id, entry] = *next++;
-        if (!entry.join.is_complete()) continue;
-        if (until == Until::first_success && entry.join.summary().joined > 0) return;
-        finish(id, std::nullopt, out);
+        if (entry.join.is_complete()) finish(id, std::nullopt, out);
     }
 }
 
@@ -170,12 +168,9 @@ void Joins::log_failure(const JoinPlan& plan, const JoinSummary& summary, const 
 ReadyFacts Joins::ready_facts(const core::MemberTable& members) const {
     ReadyFacts facts = policy_.ready_facts();
     for (const auto& [id, entry] : joins_) {
-        // The rejections of an earlier join stand until this join is complete or has more refusals.
-        if (entry.plan.kind == JoinKind::alone) {
-            const SeedRejections latest = entry.join.rejections();
-            facts.rejections.refusals = std::max(facts.rejections.refusals, latest.refusals);
-            if (entry.join.is_complete()) facts.rejections = latest;
-        }
+        // The refusals of the current attempt count as soon as they outnumber those of the last.
+        if (entry.plan.kind == JoinKind::alone)
+            facts.rejections.refusals = std::max(facts.rejections.refusals, entry.join.rejections().refusals);
         const bool is_awaited = entry.plan.kind != JoinKind::requested && !entry.join.is_complete();
         if (is_awaited) facts.open_seed = OpenSeed::any;
         for (const auto& [to, address] : entry.join.addresses()) {

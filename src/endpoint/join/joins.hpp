@@ -46,11 +46,8 @@ public:
     std::vector<JoinId> on_deadline(TimePoint now);
     std::optional<TimePoint> next_deadline() const;
 
-    // Reports and forgets the complete joins, in the order in which they began. With
-    // `first_success`, it stops in front of the first one that has succeeded, so that the caller
-    // can make the node ready before the application hears of that success.
-    enum class Until : std::uint8_t { first_success, last };
-    void finish_complete(Actions& out, Until until = Until::last);
+    // Reports and forgets the complete joins, in the order in which they began.
+    void finish_complete(Actions& out);
     // Ends one join, or all, now.
     void cancel(JoinId id, const Error& error, Actions& out);
     void cancel_all(const Error& error, Actions& out);

@@ -27,7 +27,8 @@ struct SeedRejections {
     /// How many addresses have a memberlist node that we could not join, for example because its
     /// key differs, or because a policy on either side forbids it (see is_refusal()).
     std::size_t refusals = 0;
-    bool has_hang_up = false;        ///< A seed has accepted the connection, and closed it unanswered.
+    /// A seed has accepted the connection, and closed it unanswered.
+    bool has_hang_up = false;
     bool are_we_first_seed = false;  ///< All addresses of the first seed lead to this node.
 };
 

@@ -57,7 +57,8 @@ std::optional<SocketAddress> RunningJoin::skip_members(const core::MemberTable& 
     for (const core::MemberId member : members.live()) {
         const auto found = addresses_.find(members[member].address());
         if (found == addresses_.end() || members[member].is_unreachable) continue;
-        found->second.on_dropped();
+        // The deadline may have come first.
+        if (found->second.is_open()) found->second.on_dropped();
         if (member != self && !peer) peer = found->first;
     }
     std::erase_if(queue_, [&](const SocketAddress& address) {

@@ -96,6 +96,18 @@ TEST_CASE("only a check of the seeds leaves out the addresses of members") {
     CHECK(joins.next_attempt().has_value() == (kind != JoinKind::seed_rejoin));
 }
 
+TEST_CASE("a check of the seeds may reach its deadline with a member's address and an open lookup") {
+    Bench joins;
+    joins.node.receive(joins.node.accept(host(2)).value(), test::numbered_table({1}));
+    const JoinId id = joins.all.start(
+        {.kind = JoinKind::seed_rejoin, .seeds = {"member", "slow"}, .deadline = joins.node.now});
+    joins.all.on_resolved(id, 0, "", std::vector{host(2)});
+    CHECK(joins.all.on_deadline(joins.node.now) == std::vector{id});
+    CHECK_FALSE(joins.next_attempt());
+    joins.all.finish_complete(joins.node.out);
+    CHECK(joins.node.asked<ForgetSeeds>().size() == 1);
+}
+
 TEST_CASE("a check of the seeds goes on with a seed that has become a member through it") {
     Bench joins;
     joins.start(JoinKind::seed_rejoin, {host(2)});

@@ -60,6 +60,16 @@ TEST_CASE("a node that its seeds have refused is ready before it reports that on
     CHECK(newcomer.reports() == std::vector<std::string>{"ready", "seeds tried"});
 }
 
+TEST_CASE("a node that another has joined is ready before it reports that its own join has failed") {
+    Newcomer newcomer({"10.0.0.3"});
+    const Connect dial = newcomer.try_seeds().at(0);
+    newcomer.node.receive(newcomer.node.accept("10.0.0.2:50000").value(), test::numbered_table({0, 1}));
+    REQUIRE(newcomer.reports().empty());
+    newcomer.node.endpoint.on_stream_closed(
+        newcomer.node.now, dial.id, std::make_error_code(std::errc::connection_refused), newcomer.node.out);
+    CHECK(newcomer.reports() == std::vector<std::string>{"ready", "seeds tried"});
+}
+
 TEST_CASE("a founder reports its failed join before it is ready") {
     Newcomer newcomer({"10.0.0.1"});
     CHECK(newcomer.try_seeds().empty());
