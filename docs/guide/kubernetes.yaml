@@ -24,7 +24,11 @@ spec:
     metadata:
       labels: {app: gossip}
     spec:
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001}
+      securityContext:  # with the container's own, this meets the Pod Security Standard "restricted"
+        runAsNonRoot: true
+        runAsUser: 10001
+        fsGroup: 10001
+        seccompProfile: {type: RuntimeDefault}
       containers:
       - name: agent
         image: registry.example.com/memberlist-agent:TAG  # the image that you have built
@@ -49,10 +53,10 @@ spec:
           httpGet: {path: /readyz, port: 8080}
         livenessProbe:
           httpGet: {path: /healthz, port: 8080}
-        lifecycle:
-          preStop:
-            exec:
-              command: [memberlist-agent, leave]
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities: {drop: [ALL]}
+          readOnlyRootFilesystem: true  # the agent writes only to the volume "control"
         volumeMounts:
         - {name: keys, mountPath: /run/gossip-keys, readOnly: true}
         - {name: control, mountPath: /run/memberlist}

@@ -2,7 +2,7 @@
 """kubernetes.py --bin BIN [--ipv6]
 
 Runs the pods of docs/guide/kubernetes.yaml without Kubernetes: each container in namespaces and on a network interface of its own, with the
-arguments, user, mounts, probes and hook of the manifest. Needs root."""
+arguments, user, privileges, mounts and probes of the manifest. Needs root."""
 import argparse
 import os
 import pathlib
@@ -81,12 +81,18 @@ class Pod:
         environment = {entry["name"]: fields[entry["valueFrom"]["fieldRef"]["fieldPath"]] for entry in self.container["env"]}
         arguments = [re.sub(r"\$\((\w+)\)", lambda match: environment[match[1]], text) for text in self.container["args"]]
         user = template["spec"]["securityContext"]
-        self.as_user = ["setpriv", "--reuid", str(user["runAsUser"]), "--regid", "0", "--groups", str(user["fsGroup"])]
+        self.as_user = ["setpriv", "--reuid", str(user["runAsUser"]), "--regid", "0", "--groups", str(user["fsGroup"]),
+                        "--no-new-privs", "--bounding-set", "-all"]
         script = 'mount -t tmpfs none /run && mount --bind "$programs" /usr/local/bin'
         volumes = {volume["name"]: volume for volume in template["spec"]["volumes"]}
         for mount in self.container["volumeMounts"]:
             source = secret.folder if "secret" in volumes[mount["name"]] else empty_folder(folder, user["fsGroup"])
             script += f" && mkdir {mount['mountPath']} && mount --bind {source} {mount['mountPath']}"
+        if self.container["securityContext"]["readOnlyRootFilesystem"]:
+            # In the image, /run and /tmp belong to the root filesystem. "bind" confines the
+            # change to the pod's own mounts.
+            script += " && mount --bind /tmp /tmp"
+            script += "".join(f" && mount -o remount,bind,ro {path}" for path in ("/", "/run", "/tmp"))
         self.log = folder / f"{name}.log"
         self.process = processes.start(
             ["ip", "netns", "exec", self.space, "unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c",
@@ -129,9 +135,25 @@ class Pod:
         return dict(re.findall(r"^(\S+) +(\S+):7946 +alive", text, re.MULTILINE))
 
 
+def check_restricted(pod):
+    """Checks the rules of the Pod Security Standard "restricted" that a pod has to opt in to."""
+    for container in pod["containers"]:
+        own = container.get("securityContext", {})
+        effective = {**pod["securityContext"], **own}
+        rules = {"runAsNonRoot": effective.get("runAsNonRoot") is True and effective.get("runAsUser") != 0,
+                 "seccompProfile": effective.get("seccompProfile") == {"type": "RuntimeDefault"},
+                 "allowPrivilegeEscalation": own.get("allowPrivilegeEscalation") is False,
+                 "capabilities": own.get("capabilities") == {"drop": ["ALL"]}}
+        broken = [field for field, holds in rules.items() if not holds]
+        if broken:
+            sys.exit(f'FAILED  the standard "restricted" refuses the container {container["name"]}: {", ".join(broken)}')
+    print('ok      the pod meets the standard "restricted"', flush=True)
+
+
 def run(documents, folder, prefix):
     service, workload = documents
     template, name = workload["spec"]["template"], workload["metadata"]["name"]
+    check_restricted(template["spec"])
     secret, hosts = Secret(folder / "secret", template["spec"]["securityContext"]["fsGroup"]), folder / "hosts"
     hosts.touch()
     subprocess.run(["mount", "--bind", hosts, "/etc/hosts"], check=True)
@@ -169,9 +191,13 @@ def run(documents, folder, prefix):
     wait_until("it becomes ready", lambda: pods[2].passes("readinessProbe"))
 
     stopped = pods.pop(1)
-    stopped.execute(*stopped.container["lifecycle"]["preStop"]["exec"]["command"])
-    stopped.process.wait(10)
-    wait_until("the hook lets a pod leave", lambda: 'node_state="left"} 1' in pods[0].get("/metrics", 8080)[1], 5)
+    if "lifecycle" in stopped.container:
+        sys.exit("FAILED  the manifest has a hook, which can make a clean stop exit with 1")
+    os.kill(stopped.first_process(), signal.SIGTERM)
+    code = stopped.process.wait(10)
+    if code != 0:
+        sys.exit(f"FAILED  after SIGTERM, the agent exits with {code}")
+    wait_until("SIGTERM lets a pod leave, and exit with 0", lambda: 'node_state="left"} 1' in pods[0].get("/metrics", 8080)[1], 5)
     wait_until("the others stay", all_agree)
 
 
