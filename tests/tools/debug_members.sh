@@ -44,6 +44,9 @@ start_node sealed-node go-peer --encrypt "$key" --label blue
 expect "a cluster with key and label" 0 "^sealed-node " "$program" "${address[sealed-node]}" --key "$key" --label blue
 expect "without the key" 1 "encrypted.*check --key" "$program" "${address[sealed-node]}" --label blue
 expect "with another label" 1 "check --keys-file or --encrypt, and --label" "$program" "${address[sealed-node]}" --key "$key" --label red
+kill -STOP "${pid[sealed-node]}"
+expect "a node that never answers" 1 "drop large packets: check its MTU" "$program" "${address[sealed-node]}" --timeout 1s
+kill -CONT "${pid[sealed-node]}"
 closed=${address[go-node]}
 stop go-node TERM
 expect "nobody listens" 1 "$closed: Connection refused$" "$program" "$closed"

@@ -124,8 +124,11 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
         advice = other_transport(addresses, config, route, options.timeout);
     // Suggest checking the key and the label only if we got a connection, because they cannot make
     // connecting fail.
-    if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code))
+    if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code)) {
         advice = "check --keys-file or --encrypt, and --label and --transport";
+        if (why.code == Errc::timed_out)
+            advice += "; a link in between may also drop large packets: check its MTU";
+    }
     if (const std::string port = port_advice(addresses.front().port); !port.empty() && !is_answered)
         advice += (advice.empty() ? "" : "; ") + port;
     complain(program, options.target + ": " + why.message() + (advice.empty() ? "" : "; " + advice));

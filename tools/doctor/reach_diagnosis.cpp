@@ -7,6 +7,7 @@
 #include "doctor/finding_text.hpp"
 #include "doctor/member_evidence.hpp"
 #include "doctor/pace_diagnosis.hpp"
+#include "probe/cause_text.hpp"
 
 namespace memberlist::tools {
 
@@ -86,9 +87,11 @@ Finding about_streams(const Observations& seen, const ObservedMember& member) {
                      "Allow TCP to port " + std::to_string(member.address.port) +
                          " on the member's host and in any firewalls in between. " + consequence);
     }
+    std::string advice = "Look at the member's log and CPU usage, and at any firewalls in between. ";
+    if (member.stream == StreamAnswer::silent) advice += std::string(mtu_advice) + " ";
     return about(member, Severity::error, "tcp-unanswered",
                  "accepts TCP connections, but does not answer correctly: " + member.stream_error,
-                 "Look at the member's log and CPU usage, and at any firewalls in between. " + consequence);
+                 advice + consequence);
 }
 
 // The finding for a member that answers over TCP, but not our pings.
@@ -106,8 +109,9 @@ Finding about_packets(const Observations& seen, const ObservedMember& member) {
 Finding about_silence(const ObservedMember& member) {
     if (member.stream == StreamAnswer::silent) {
         return about(member, Severity::error, "stuck", "accepts TCP connections, but never answers",
-                     "The process may be paused, stuck or overloaded, or a proxy in front of it passes "
-                     "nothing on. Look at its CPU usage and its log.");
+                     std::string("The process may be paused, stuck or overloaded, or a proxy in front of it "
+                                 "passes nothing on. Look at its CPU usage and its log. ") +
+                         mtu_advice);
     }
     if (member.state == NodeState::dead) {
         return about(member, Severity::warning, "failed", "has failed, and still does not answer",

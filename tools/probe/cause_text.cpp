@@ -20,7 +20,7 @@ std::string advice_on_key(Cause cause) {
 std::string advice_without_connection(Cause cause) {
     const std::string advice =
         "Check the address and any firewalls in between, and make sure that the node is running. By default, "
-        "Consul gossips on port 8301, and Alertmanager on 9094.";
+        "Consul gossips on port 8301, Nomad on 4648, and Alertmanager on 9094.";
     if (cause == Cause::closed_port) return advice + " This port is closed, or a firewall rejects us.";
     if (cause == Cause::no_route)
         return advice + " This host has no route to the address, so a member should not advertise it.";
@@ -54,19 +54,22 @@ Explanation explain_cause(Cause cause, const std::string& place, const std::stri
             return {node + " answers over TCP, but not over UDP.",
                     "Allow UDP in both directions, on both hosts and in any firewalls in between."};
         case Cause::tcp_blocked:
-        case Cause::tcp_unanswered:
-            return {node + " answers over UDP, but not over TCP: " + error + ".",
-                    "Allow TCP to that port, on the node's host and in any firewalls or proxies in between."};
+        case Cause::tcp_unanswered: {
+            std::string advice =
+                "Allow TCP to that port, on the node's host and in any firewalls or proxies in between.";
+            if (cause == Cause::tcp_unanswered) advice += std::string(" ") + mtu_advice;
+            return {node + " answers over UDP, but not over TCP: " + error + ".", advice};
+        }
         case Cause::other_program:
         case Cause::too_large:
             return {"The program at " + place + " is not a memberlist node: " + error + ".",
-                    "Pass the port that the node gossips on. By default, memberlist and Serf use 7946, and "
-                    "Consul uses 8301."};
+                    "Pass the port that the node gossips on. By default, memberlist and Serf use 7946, "
+                    "Consul uses 8301, and Nomad 4648."};
         case Cause::stuck:
-            return {
-                node + " accepts connections, but does not answer.",
-                "It may be paused or overloaded: look at its log and its CPU usage. Or the port may belong "
-                "to another program."};
+            return {node + " accepts connections, but does not answer.",
+                    std::string("It may be paused or overloaded: look at its log and its CPU usage. Or the "
+                                "port may belong to another program. ") +
+                        mtu_advice};
         default:
             return {"Nothing answers over TCP at " + place + ": " + error + ".",
                     advice_without_connection(cause)};

@@ -13,6 +13,10 @@ struct Explanation {
     std::string advice;
 };
 
+// Advice for a node that accepts connections but never answers. The packets that open a connection
+// are small, so they pass a link that drops those with a member list.
+inline constexpr const char* mtu_advice = "A link in between may also drop large packets: check its MTU.";
+
 // Explains `cause`. `place` is the node's address, and `error` says why it gave no proper answer
 // over TCP. Causes that only other members can reveal are not covered: the doctor explains those
 // itself, because it knows the members' names.

@@ -39,6 +39,8 @@ TEST_CASE("a member that answers over one protocol only has the other one blocke
         seen.members[1].stream_error = "some reason";
         CHECK(only_finding(seen).kind == "tcp-unanswered");
         CHECK_THAT(only_finding(seen).problem, Contains("some reason"));
+        const bool names_mtu = only_finding(seen).advice.find("MTU") != std::string::npos;
+        CHECK(names_mtu == (seen.members[1].stream == StreamAnswer::silent));
     }
 }
 
@@ -63,6 +65,7 @@ TEST_CASE("a member that accepts connections but answers nothing is stuck", "[to
     seen.members[1].stream = StreamAnswer::silent;
     isolate(seen, 1);
     CHECK(only_finding(seen).kind == "stuck");
+    CHECK_THAT(only_finding(seen).advice, Contains("MTU"));
 }
 
 TEST_CASE("UDP that is blocked for all members is one finding", "[tools][doctor]") {

@@ -31,8 +31,14 @@ TEST_CASE("a remedy that works overrules the look of another key", "[tools][doct
     CHECK(cause_of({.stream = StreamAnswer::other_key, .remedy = Remedy::no_label}) == Cause::needless_label);
 }
 
-TEST_CASE("the advice on a hang-up names Consul's gossip port", "[tools][doctor]") {
+TEST_CASE("the advice names the usual gossip ports, and the MTU if no answer comes", "[tools][doctor]") {
     CHECK_THAT(explain_cause(Cause::wrong_label, "10.0.0.1:8300", "").advice, Catch::Contains("port 8301"));
+    const auto advice = [](Cause cause) { return explain_cause(cause, "10.0.0.1:7946", "").advice; };
+    CHECK_THAT(advice(Cause::closed_port), Catch::Contains("Nomad on 4648"));
+    CHECK_THAT(advice(Cause::other_program), Catch::Contains("Nomad 4648"));
+    CHECK_THAT(advice(Cause::stuck), Catch::Contains("MTU"));
+    CHECK_THAT(advice(Cause::tcp_unanswered), Catch::Contains("MTU"));
+    CHECK_THAT(advice(Cause::tcp_blocked), !Catch::Contains("MTU"));
 }
 
 TEST_CASE("UDP is blamed only if it was tried", "[tools][doctor]") {
