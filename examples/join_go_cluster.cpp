@@ -36,7 +36,8 @@ int main(int argc, char** argv) try {
     config.on_event = print_change;
 
     Memberlist node = Memberlist::create(config).value();
-    node.wait_until_ready(1min).value();
+    // After a crash, members may refuse our new address for over a minute.
+    node.wait_until_ready(2min).value();
     std::cin.get();
     node.leave(20s).value();
 } catch (const std::exception& error) {

@@ -46,7 +46,7 @@ int main(int argc, char** argv) try {
     config.on_event = on_event;
 
     serf::Serf node = serf::Serf::create(config).value();
-    node.wait_until_ready(1min).value();
+    node.wait_until_ready(2min).value();
     std::cin.get();
     node.leave().value();
 } catch (const std::exception& error) {

@@ -101,7 +101,7 @@ int main(int argc, char** argv) try {
     config.events = events;
 
     serf::Serf node = serf::Serf::create(config).value();  // value() throws on an error
-    node.wait_until_ready(1min).value();
+    node.wait_until_ready(2min).value();
     // --- end ---
 
     Scheduler scheduler(node, name);
