@@ -15,7 +15,9 @@ serf::Config worker(const std::string& name, const std::string& load) {
     config.node.seeds = {"worker-1"};
     config.on_event = [load](serf::Serf& self, const serf::Event& event) {
         const auto* query = std::get_if<serf::Query>(&event);
-        if (query != nullptr && query->name == "load") self.respond(*query, as_bytes(load)).value();
+        if (query == nullptr || query->name != "load") return;
+        const auto answered = self.respond(*query, as_bytes(load));
+        if (!answered) std::cerr << answered.error().message() << '\n';
     };
     return config;
 }
