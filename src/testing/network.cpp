@@ -13,7 +13,8 @@ namespace memberlist::testing {
 
 namespace {
 
-// Refuses capabilities that the network provides itself, since they would be ignored.
+// Refuses a Config that sets its own clock, entropy, resolver or transport. The in-memory network
+// provides these itself, and would ignore the ones in the Config.
 Result<void> check_capabilities(const Config& config) {
     const auto refused = [](std::string_view field, std::string_view reason) {
         return config_error(field, "is set, must be absent on a network in memory: " + std::string(reason));
@@ -46,7 +47,7 @@ void check_duration(std::string_view field, Duration value, Duration highest) {
     refuse(field, text(value.count()) + " ns", "0 ns to " + text(hours.count()) + " h");
 }
 
-// Also refuses NaN.
+// Throws std::invalid_argument unless `value` is from 0 to 1. NaN is refused, too.
 void check_share(std::string_view field, double value) {
     const bool is_share = value >= 0 && value <= 1;
     if (!is_share) refuse(field, text(value), "0 to 1");
@@ -61,7 +62,8 @@ void check_quality(const LinkQuality& quality) {
     check_duration("quality: held_back", quality.held_back, link_max);
 }
 
-// The clock in the configuration of the nodes. Their engines take the time of the world directly.
+// The Config::clock of every node, which shows the simulated time. A node's VirtualEngine does not
+// use this clock, but reads the time from the VirtualWorld directly.
 class VirtualClock final : public Clock {
 public:
     explicit VirtualClock(std::shared_ptr<const VirtualWorld> world) : world_(std::move(world)) {}
@@ -115,7 +117,8 @@ public:
 
     std::shared_ptr<VirtualWorld> world;
     Rng seeds;
-    std::shared_ptr<Entropy> entropy;  // for the keys of messaging and tables
+    // The nodes' Config::entropy, from which messaging and tables draw their keys.
+    std::shared_ptr<Entropy> entropy;
     std::map<std::string, sim::HostId> hosts;
     std::uint32_t last_address = 0;
 };

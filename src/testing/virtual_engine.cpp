@@ -35,7 +35,8 @@ void VirtualEngine::post(Completion<> command) {
     });
 }
 
-// A paused node stops at once, too. Its tasks would otherwise keep it, and the world, alive.
+// Ends any pause first, so that a paused node stops at once, too. The node's waiting tasks would
+// otherwise keep the node and the VirtualWorld alive.
 void VirtualEngine::shutdown() {
     if (!is_stopped_) world_->end_pause(host_);
     post([this](std::error_code refused) {

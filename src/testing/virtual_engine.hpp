@@ -1,4 +1,5 @@
-// VirtualEngine: the net::Engine of a node on a host of a VirtualWorld.
+// VirtualEngine: runs one node on a simulated host of a VirtualWorld. It implements net::Engine
+// without sockets, threads or real time.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +11,7 @@ namespace memberlist::testing {
 
 class VirtualEngine final : public net::Engine {
 public:
-    // `host` must exist, without a process on it.
+    // `host` must exist in `world`, and no process may be running on that host.
     VirtualEngine(std::shared_ptr<VirtualWorld> world, sim::HostId host, net::EngineConfig config,
                   net::EngineListener& listener);
     ~VirtualEngine() override;
@@ -23,10 +24,11 @@ public:
     void shutdown() override;
     bool must_not_wait() const override { return world_->is_busy() || net::EngineThread::is_current(); }
     bool runs_by_itself() const override { return false; }
-    // Throws std::runtime_error if `is_done` is still false after a virtual day.
+    // Advances the simulation until `is_done` returns true. Throws std::runtime_error if that takes
+    // more than a day of virtual time.
     void run_until(FunctionRef<bool()> is_done) override;
     void step(Input input) override;
-    // For faults that a Network does not offer.
+    // Gives tests the underlying simulation, to inject faults that testing::Network does not offer.
     sim::World& world() { return world_->world(); }
     sim::HostId host() const { return host_; }
     void set_clocks_back(Duration time) { world_->set_clocks_back(time); }
@@ -36,12 +38,14 @@ private:
 
     const std::shared_ptr<VirtualWorld> world_;
     const sim::HostId host_;
-    net::EngineConfig config_;  // empty once the process has started
+    net::EngineConfig config_;  // start() moves the endpoint's part out of this configuration.
     const endpoint::StreamLimits stream_limits_ = config_.endpoint.streams;
     net::EngineListener& listener_;
     std::weak_ptr<void> owner_;
     bool is_stopped_ = false;
-    // The world forgets how far a process had run ahead when it ends. Our clock must not go back.
+    // The time at which this engine stopped, and the least that now() returns. A process can run
+    // ahead of the world's time (sim::World::spend()), and the world forgets that lead when the
+    // process ends. Without this value, now() would then go backwards.
     TimePoint stopped_at_{};
     net::Refusals refusals_;
 };

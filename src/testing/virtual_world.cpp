@@ -6,7 +6,7 @@
 
 namespace memberlist::testing {
 
-// Derived from virtual time, so it is the same in every run.
+// The time of day is derived from virtual time, so it is the same whenever a test is repeated.
 std::chrono::system_clock::time_point VirtualWorld::time_of_day() const {
     using namespace std::chrono;
     constexpr sys_days first_day{year{2024} / January / 1};
@@ -36,18 +36,21 @@ void VirtualWorld::pause(sim::HostId host, Duration duration) {
     });
 }
 
-// In a task, because the process takes a step when it resumes, and steps must not nest.
+// The process is resumed by a queued task, not directly, because it takes a step when it resumes,
+// and steps must not nest.
 void VirtualWorld::end_pause(sim::HostId host) {
     auto ended = pauses_.extract(host);
     if (ended.empty()) return;
     Pause& pause = ended.mapped();
     for (Report& report : pause.reports) reports_.emplace_back(host, std::move(report));
-    // Its tasks that have not come up since the pause began are the later ones.
+    // The tasks that the pause held back go to the front of the queue, because they are older than
+    // any task for this host that is still queued.
     for (; !pause.tasks.empty(); pause.tasks.pop_back())
         tasks_.emplace_front(host, std::move(pause.tasks.back()));
     tasks_.emplace_front(host, [this, host](std::error_code) {
         deliver();
-        if (!pauses_.contains(host)) world_.resume(host);  // a callback may have paused it again
+        // A callback may have paused the host again.
+        if (!pauses_.contains(host)) world_.resume(host);
     });
 }
 
@@ -75,7 +78,8 @@ void VirtualWorld::run_tasks() {
     schedule_held_tasks();
 }
 
-// One tick after the node's work, so that the input that has waited for it comes first.
+// Schedules the tasks that wait for a busy node (sim::World::spend()). They run one nanosecond
+// after the node's work ends, so that the node first reads the input that arrived meanwhile.
 void VirtualWorld::schedule_held_tasks() {
     for (auto& [host, held] : held_) {
         if (std::exchange(held.is_scheduled, true)) continue;
@@ -108,7 +112,8 @@ void VirtualWorld::deliver() {
 }
 
 void VirtualWorld::on_action(sim::HostId host, const endpoint::Action& action, BytesView datagram) {
-    const auto watcher = on_packet_;  // keeps it alive: it may replace itself
+    // This copy keeps the handler alive, in case the handler replaces itself during the call.
+    const auto watcher = on_packet_;
     if (const auto* sent = std::get_if<endpoint::SendDatagram>(&action);
         sent != nullptr && watcher && *watcher)
         (*watcher)({.from = world_.host(host).address, .to = sent->to, .bytes = datagram});

@@ -1,10 +1,12 @@
-// VirtualWorld: a simulated world with engines on its hosts. The engines and their Network share
-// its ownership.
+// VirtualWorld: connects a simulated world (sim::World) to the VirtualEngines on its hosts. It runs
+// their tasks, and hands each node's reports (such as events and the results of calls) to that
+// node's listener. The engines and their testing::Network share its ownership.
 //
-// Tasks posted to an engine run at once or, if posted within a step or a callback, as soon as that
-// returns. Reports of nodes are delivered after the step that made them. So steps never nest, as in
-// production. A task for a node that computes (sim::World::spend()) waits until the node has read
-// the input of that time, as in an event loop. Single-threaded.
+// A step is one call into a node's protocol code. Tasks posted to an engine run at once or, if
+// posted within a step or a callback, as soon as that step or callback returns. Reports are
+// delivered after the step that made them. So steps never nest, as in production. A task for a node
+// that is busy computing (sim::World::spend()) waits until the node has read the input that arrived
+// meanwhile, as in an event loop. Single-threaded.
 #pragma once
 
 #include <deque>
@@ -29,8 +31,8 @@ public:
     const sim::World& world() const { return world_; }
     std::chrono::system_clock::time_point time_of_day() const;
     void set_clocks_back(Duration time) { set_back_ += time; }
-    // Sets the handler for packets; null for none. The packet is valid during the call only. The
-    // handler may replace itself.
+    // Sets the handler that sees every packet that a node sends; null for none. The packet is valid
+    // during the call only. The handler may replace itself.
     void watch_packets(std::function<void(const Packet&)> handler) {
         on_packet_ = std::make_shared<const std::function<void(const Packet&)>>(std::move(handler));
     }
@@ -41,14 +43,16 @@ public:
     // Whether a step or a callback is running.
     bool is_busy() const { return is_busy_; }
     void post(sim::HostId host, Completion<> task);
-    // Stops the process there, if one runs, and holds back its tasks and reports.
+    // Pauses the process on `host`, if one runs, for `duration`, and holds back its tasks and
+    // reports meanwhile.
     void pause(sim::HostId host, Duration duration);
-    // The process resumes before the next task runs. Does nothing if it is not paused.
+    // Ends the pause of `host` early: its process resumes before the next task runs. Does nothing
+    // if the host is not paused.
     void end_pause(sim::HostId host);
     // Handles the next event if it is due by `end`. Otherwise moves the time to `end` and returns
     // false.
     bool advance(TimePoint end);
-    // Delivers pending reports.
+    // Hands the queued reports (such as events and the results of calls) to the nodes' listeners.
     void deliver();
 
 private:

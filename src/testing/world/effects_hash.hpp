@@ -1,8 +1,8 @@
-// EffectsHash: one number for everything that the nodes of a world have done so far.
+// EffectsHash: condenses everything that the nodes of a simulated world have done into one number.
 //
-// Equal seeds must end with equal hashes (FoundationDB calls this the "unseed"). If they differ,
-// the code depends on something other than the seed, such as real time, pointer values or hash
-// order.
+// Two simulations with the same random seed must end with the same hash (FoundationDB calls this
+// the "unseed"). If the hashes differ, the code depends on something other than the seed, such as
+// real time, pointer values or the order of a hash table.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// EventQueue: the pending events of a simulated world, earliest first. Events at the same time keep
-// the order in which they were scheduled.
+// EventQueue: holds the pending events of a simulated world, earliest first. Events at the same
+// time keep the order in which they were scheduled.
 //
 // Events are small plain values. Their payload (a datagram, a connection) is stored in tables of
 // the world, under the key `subject`. Pushing and popping take O(log n). Not thread-safe.
@@ -20,16 +20,22 @@ enum class HostId : std::uint32_t {};
 inline constexpr HostId no_host{0xffff'ffffU};
 
 enum class SimEventKind : std::uint8_t {
-    wake,           // the next deadline of the host's process
-    datagram,       // subject: a packet in flight, which arrives now; detail: 1 if it was read late
+    wake,  // the next deadline of the host's process is due
+    // A packet arrives. SimEvent::subject is its key; SimEvent::detail is 1 if the packet has
+    // already waited for a process that reads slowly.
+    datagram,
     dial_retried,   // subject: a connection whose SYN was lost; the SYN is sent again
     dial_arrived,   // the SYN reaches the other host
     dial_accepted,  // the process on the other host accepts the connection
     dial_answered,  // the dialer learns the outcome; detail: 1 if it is connected
-    stream_ready,   // the next piece, or the end, reaches the receiver; detail: the sending side
-    stream_closed,  // a side learns that all it wrote was sent; detail: that side
-    stream_reset,   // a side learns that the connection is broken; detail: that side
-    call,           // subject: a function of the test or the scenario
+    // The next bytes of a stream, or its end, reach the receiver. SimEvent::detail is the sending
+    // side: 0 for the dialer, 1 for the acceptor.
+    stream_ready,
+    // The side of a connection in SimEvent::detail learns that all it wrote was sent.
+    stream_closed,
+    // The side of a connection in SimEvent::detail learns that the connection is broken.
+    stream_reset,
+    call,  // A function passed to World::call_at() is due. SimEvent::subject is its key.
 };
 
 struct SimEvent {

@@ -1,4 +1,4 @@
-// Host: a machine of the world and the process that runs on it.
+// Host: holds the state of one simulated machine, and the process that runs on it.
 #pragma once
 
 #include <map>
@@ -22,29 +22,40 @@ struct StreamRef {
 struct Host {
     std::string name;
     SocketAddress address;
-    std::unique_ptr<endpoint::Endpoint> process;  // null if none runs
+    std::unique_ptr<endpoint::Endpoint> process;  // null if no process is running
     std::uint32_t boots = 0;                      // how many processes were started here so far
     HostClock clock;
-    TimePoint armed_at = TimePoint::max();  // the only wake-up that is not stale
+    // When the process is woken next. Wake-up events for other times are stale, and are ignored.
+    TimePoint armed_at = TimePoint::max();
     bool is_powered_off = false;
     bool is_paused = false;
-    bool is_blocked = false;        // its packets wait while its timers run
+    // If set, the process's packets and input are held back, while its timers still run.
+    bool is_blocked = false;
     TimePoint resumed_at{};         // when its last pause ended
     std::vector<SimEvent> backlog;  // events that wait for a paused or blocked process
     std::size_t backlog_bytes = 0;
-    std::vector<std::pair<SocketAddress, Bytes>> unsent;  // packets of a blocked process
-    Duration read_time{};                                 // for each packet that arrives
-    TimePoint busy_until{};                               // when it will have read the last one
-    std::map<StreamId, StreamRef> streams;                // those the process believes to be open
-    TimePoint works_until{};                              // see World::spend()
-    bool has_proxy = false;                               // see World::set_proxy()
-    std::vector<HostId> backends;                         // see World::set_backends()
-    Bytes greeting;                                       // see World::set_greeting()
+    // Packets that the process has sent while blocked. They leave when it resumes.
+    std::vector<std::pair<SocketAddress, Bytes>> unsent;
+    // How long the process takes to read each packet.
+    Duration read_time{};
+    // When the process will have read all packets that have arrived.
+    TimePoint busy_until{};
+    // The streams that the process believes to be open.
+    std::map<StreamId, StreamRef> streams;
+    // The process is busy computing until then (World::spend()).
+    TimePoint works_until{};
+    // Whether a TCP proxy accepts and closes dials while no process runs (World::set_proxy()).
+    bool has_proxy = false;
+    // The hosts to which this host forwards streams (World::set_backends()).
+    std::vector<HostId> backends;
+    // What the host's proxy sends before it closes a stream (World::set_greeting()).
+    Bytes greeting;
 
     bool is_running() const { return process != nullptr; }
 };
 
-// Receive buffer of a socket whose process does not read (Linux: net.core.rmem_default).
+// How many bytes of packets can wait for a process that does not read them. This is the size of a
+// socket's receive buffer on Linux (net.core.rmem_default).
 inline constexpr std::size_t socket_buffer_bytes = 212'992;
 
 }  // namespace memberlist::sim

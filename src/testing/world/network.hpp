@@ -1,5 +1,5 @@
-// Network: decides whether and when a packet arrives. Holds the state of links and partitions, and
-// moves no bytes itself.
+// Network: decides whether and when a simulated packet arrives. It keeps the state of links and
+// partitions, and moves no bytes itself.
 //
 // Lookups are by host, so the cost of a packet does not depend on the number of hosts. Every lost
 // packet is counted with the reason. Not thread-safe.
@@ -19,42 +19,49 @@ namespace memberlist::sim {
 
 using namespace std::chrono_literals;
 
-// One direction of a link. Probabilities are in millionths (ppm).
+// The quality of one direction of a simulated link. Probabilities are in millionths (ppm).
 struct LinkProfile {
     Duration delay = 1ms;
     Duration jitter{};  ///< Extra delay, evenly distributed from 0; packets may overtake others.
     std::uint32_t loss_ppm = 0;
     std::uint32_t duplicate_ppm = 0;
-    std::uint32_t reorder_ppm = 0;  ///< These packets are delayed by another `reorder_by`.
+    /// The share of packets that are delayed by another `reorder_by`.
+    std::uint32_t reorder_ppm = 0;
     Duration reorder_by = 20ms;
-    std::uint64_t bytes_per_second = 0;  ///< Of packets; 0 for no limit.
+    std::uint64_t bytes_per_second = 0;  ///< The bandwidth for packets; 0 for no limit.
     Duration queue_max = 500ms;          ///< Packets that would wait longer for bandwidth are lost.
-    bool rejects_packets = false;        ///< As a closed port does.
+    /// Whether the receiver answers packets with "port unreachable", as a closed port does.
+    bool rejects_packets = false;
     /// Larger packets are lost.
     std::size_t mtu = frame::PacketBudget::datagram_bytes_max;
 
-    // Streams.
-    std::size_t piece_max = 16'384;    ///< Bytes arrive in pieces of 1 to `piece_max` bytes.
-    std::uint32_t dial_loss_ppm = 0;   ///< Lost dials are tried again, after a second at first.
-    std::uint32_t piece_loss_ppm = 0;  ///< Lost pieces are sent again, after 200 ms at first.
-    std::uint32_t reset_ppm = 0;       ///< Per piece.
+    // The remaining fields apply to streams (simulated TCP connections).
+    std::size_t piece_max = 16'384;  ///< Bytes arrive in pieces of 1 to `piece_max` bytes.
+    /// The share of dials that are lost. A lost dial is repeated, at first after a second.
+    std::uint32_t dial_loss_ppm = 0;
+    /// The share of a stream's pieces that are lost. A lost piece is sent again, at first after 200
+    /// ms.
+    std::uint32_t piece_loss_ppm = 0;
+    /// The chance, for each piece of a stream, that the connection is reset.
+    std::uint32_t reset_ppm = 0;
     std::uint32_t dial_refused_ppm = 0;
     std::uint32_t dial_hangs_ppm = 0;
-    /// Shared by all streams; 0 for no limit. Packets do not wait behind them, as with fair
-    /// queuing.
+    /// The bandwidth that all streams on the link share; 0 for no limit. Packets do not wait behind
+    /// stream data, as with fair queuing.
     std::uint64_t stream_bytes_per_second = 0;
-    /// That limit holds for all senders to a host together, as behind one slow line.
+    /// If set, all senders to a host share `stream_bytes_per_second`, as if the host were behind
+    /// one slow line.
     bool is_limited_at_receiver = false;
 };
 
 struct NetworkCounters {
     std::uint64_t packets = 0;
     std::uint64_t delivered = 0;
-    std::uint64_t lost = 0;         ///< By `loss_ppm`.
-    std::uint64_t blocked = 0;      ///< By a partition, or a blocked host or link.
-    std::uint64_t too_large = 0;    ///< Above the MTU.
+    std::uint64_t lost = 0;         ///< Lost at random, or by lose_packets_of().
+    std::uint64_t blocked = 0;      ///< Stopped by a partition, or a blocked host or link.
+    std::uint64_t too_large = 0;    ///< Lost because they exceeded the MTU.
     std::uint64_t overflowed = 0;   ///< A link or the socket buffer of a paused host was full.
-    std::uint64_t no_receiver = 0;  ///< No process at that address.
+    std::uint64_t no_receiver = 0;  ///< No process ran at the destination.
     std::uint64_t duplicated = 0;
     std::uint64_t reordered = 0;
     std::uint64_t drops() const { return lost + blocked + too_large + overflowed; }
@@ -64,18 +71,19 @@ class Network {
 public:
     void add_host() { hosts_.emplace_back(); }
 
-    // Of links within a zone. All hosts start in zone 0.
+    // The profile of all links between hosts in the same zone. All hosts start in zone 0.
     LinkProfile& profile() { return profile_; }
     LinkProfile& profile_between_zones() { return between_zones_; }
     void put_in_zone(HostId host, std::uint32_t zone) { at(host).zone = zone; }
     const LinkProfile& profile(HostId from, HostId to) const;
-    // Gives one direction of one link a profile of its own. nullopt: it has that of its zones
-    // again.
+    // Gives one direction of one link a profile of its own. With nullopt, the link returns to the
+    // common profile for links within a zone, or between zones.
     void set_link(HostId from, HostId to, const std::optional<LinkProfile>& profile) {
         links_[{from, to}].profile = profile;
     }
 
-    // Hosts on different sides cannot reach each other. All start on side 0.
+    // Puts a host on one side of a network partition. Hosts on different sides cannot reach each
+    // other. All hosts start on side 0.
     void put_on_side(HostId host, int side) { at(host).side = side; }
     // Lets traffic pass from side `from` to side `to`, in this direction only.
     void let_through(int from, int to, bool open);
@@ -86,21 +94,23 @@ public:
     // Loses packets from and to the host. Streams still work.
     void lose_packets_of(HostId host, bool lose) { at(host).loses_packets = lose; }
 
-    // Removes all sides, blocks and profiles of single links. The zones stay.
+    // Ends all partitions and blocks, and removes the profiles of single links. Hosts stay in their
+    // zones.
     void heal();
 
     // Whether traffic from one host to the other passes now.
     bool passes(HostId from, HostId to) const;
 
-    // When a packet arrives: never if it is lost, twice if it is duplicated.
+    // The times at which a packet arrives: none if it is lost, two if it is duplicated.
     struct Arrivals {
         std::optional<TimePoint> first;
         std::optional<TimePoint> second;
     };
     Arrivals send_packet(TimePoint now, HostId from, HostId to, std::size_t bytes, Rng& rng);
-    // Draws the travel time of a piece of a stream.
+    // Draws the travel time of one piece of a stream's data.
     Duration latency(HostId from, HostId to, Rng& rng) const;
-    // Takes the bandwidth for a piece of a stream, and returns when that stream's next may arrive.
+    // Charges `bytes` of stream data against the link's bandwidth. Returns the earliest time at
+    // which the next piece of that stream may arrive.
     TimePoint charge_piece(TimePoint now, HostId from, HostId to, std::size_t bytes);
 
     NetworkCounters& counters() { return counters_; }
@@ -117,12 +127,13 @@ private:
     struct Link {
         std::optional<LinkProfile> profile;
         int blocks = 0;
-        TimePoint free_at{};  // when the last packet has left
+        TimePoint free_at{};  // when the last queued packet will have left
         TimePoint free_for_streams_at{};
     };
     using Pair = std::pair<HostId, HostId>;
 
-    // Never below zero: heal() may have removed the block that a later unblocking belongs to.
+    // Adds or removes one block. The count never drops below zero, because heal() may already have
+    // removed the block that the caller wants to remove.
     static void count(int& blocks, bool block) { blocks = block ? blocks + 1 : std::max(0, blocks - 1); }
 
     HostState& at(HostId host) { return hosts_[static_cast<std::size_t>(host)]; }
@@ -138,7 +149,7 @@ private:
     NetworkCounters counters_;
 };
 
-// Returns true with that probability. Draws no random number if it is zero.
+// Returns true with a probability of `ppm` millionths. Draws no random number if `ppm` is zero.
 inline bool happens(std::uint32_t ppm, Rng& rng) { return ppm > 0 && rng.below(1'000'000) < ppm; }
 
 }  // namespace memberlist::sim

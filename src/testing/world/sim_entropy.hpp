@@ -1,4 +1,5 @@
-// SimEntropy: entropy from a seed, so that nonces repeat from run to run.
+// SimEntropy: derives "random" bytes from a seed, so that a repeated simulation gets the same
+// nonces.
 #pragma once
 
 #include <algorithm>

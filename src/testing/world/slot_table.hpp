@@ -1,5 +1,5 @@
-// SlotTable: short-lived values in reusable slots. Each value gets a key that is never reused, so a
-// stale key finds nothing. Values do not move while they are stored. Not thread-safe.
+// SlotTable: stores short-lived values in reusable slots. Each value gets a key that is never
+// reused, so a stale key finds nothing. Values do not move while they are stored. Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -103,7 +103,7 @@ void VirtualStreams::abort(HostId host, StreamId id) {
 void VirtualStreams::on_event(const SimEvent& event) {
     const std::uint64_t name = event.subject;
     Connection* connection = connections_.find(name);
-    if (connection == nullptr) return;  // it has been given up
+    if (connection == nullptr) return;  // the connection has been removed meanwhile
     switch (event.kind) {
         case SimEventKind::dial_retried: return attempt(name, *connection);
         case SimEventKind::dial_arrived: return on_dial_arrived(name, *connection);
@@ -132,7 +132,8 @@ void VirtualStreams::on_dial_arrived(std::uint64_t name, Connection& connection)
     world_.queue_.push(world_.now(), SimEventKind::dial_accepted, acceptor.host, name);
 }
 
-// The proxy is an end outside the world, which discards what it receives.
+// Plays a proxy whose backend is down: accepts the dial, sends the host's greeting, if any, and
+// closes. The proxy's end of the connection belongs to no host, and discards what it receives.
 void VirtualStreams::accept_and_close(std::uint64_t name, Connection& connection) {
     const End& dialer = connection.ends[0];
     const Duration way_back = latency(connection.ends[1], dialer);
@@ -193,14 +194,17 @@ void VirtualStreams::send_more(std::uint64_t name, Connection& connection, std::
     world_.queue_.push(arrival, SimEventKind::stream_ready, to.host, name, side);
 }
 
-// The next piece that `side` sends, or its end, reaches the other side.
+// Delivers the next piece of data that `side` has written, or the end of its stream, to the other
+// side of the connection.
 void VirtualStreams::on_ready(std::uint64_t name, Connection& connection, std::uint8_t side) {
     End& from = connection.ends[side];
     End& to = connection.ends[other(side)];
     from.is_sending = false;
-    if (!from.has_more()) return remove_if_over(name, connection);  // it was aborted
+    // Nothing is left to send if the stream has been aborted since this event was scheduled.
+    if (!from.has_more()) return remove_if_over(name, connection);
     if (!has_process(to)) connection.is_pending = false;
-    if (from.host == no_host && !has_process(to)) {  // the proxy's dialer has lost power
+    // Give up if the sender is a proxy, and the host that dialed it has lost power.
+    if (from.host == no_host && !has_process(to)) {
         forget(from);
         return remove_if_over(name, connection);
     }
@@ -335,8 +339,8 @@ void VirtualStreams::remove_if_over(std::uint64_t name, const Connection& connec
     const End& a = connection.ends[0];
     const End& b = connection.ends[1];
     if (a.is_open || b.is_open) return;
-    // Nobody is left to read data in flight. A pending connection with data may still be accepted
-    // and then reset.
+    // Both ends are closed, so nobody is left to read data in flight. But keep a dial that is still
+    // pending and has data to send: it may yet be accepted, and then reset.
     if (connection.is_pending && a.has_more()) return;
     connections_.remove(name);
 }

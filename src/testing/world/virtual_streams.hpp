@@ -1,4 +1,4 @@
-// VirtualStreams: connections between the hosts of a world, modeled on TCP.
+// VirtualStreams: simulates TCP connections between the hosts of a World.
 //
 // Bytes arrive in order and in pieces. Lost pieces are sent again with increasing delay, so that a
 // partition stalls a stream but does not break it. A dial to a host without a process is refused; a
@@ -41,16 +41,17 @@ public:
     // --- events of the world ---
     void on_event(const SimEvent& event);
     void on_crash(HostId id, Host& host);
-    // The host's established connections carry nothing more, not even a reset, as if a firewall had
-    // forgotten them. New ones work.
+    // Makes the host's established connections carry nothing more, not even a reset, as if a
+    // firewall had forgotten them. New connections still work.
     void silence(HostId host);
 
-    // Opens a stream from outside the world and sends `data`, then the end. answer() collects the
-    // reply until the next call. Returns false if the stream was not accepted.
+    // Opens a stream to `host` from outside the simulated world, sends `data`, and ends the stream.
+    // answer() collects the reply until the next call. Returns false if the stream was not
+    // accepted.
     bool talk_to(HostId host, const SocketAddress& from, BytesView data);
     const Bytes& answer() const { return answer_; }
 
-    // Connections that at least one process still considers open.
+    // The number of connections that at least one process still considers open.
     std::size_t open() const { return connections_.size(); }
     const StreamCounters& counters() const { return counters_; }
 
@@ -59,19 +60,21 @@ private:
         HostId host = no_host;  // no_host for an end outside the world
         std::uint32_t boots = 0;
         StreamId id{};
-        bool is_open = false;       // its process considers it open
-        bool is_finishing = false;  // its process called finish()
-        bool is_sending = false;    // a stream_ready is scheduled
+        bool is_open = false;       // the process at this end considers the stream open
+        bool is_finishing = false;  // the process at this end has called finish()
+        bool is_sending = false;    // a stream_ready event is scheduled for this end
         bool end_was_sent = false;
         Bytes unsent{};
-        std::size_t sent = 0;  // of `unsent`
+        std::size_t sent = 0;  // how many bytes of `unsent` have been delivered
         Duration backoff{};
-        TimePoint next_piece_at{};  // the earliest that the bandwidth allows
+        // The earliest time at which the bandwidth lets the next piece of data arrive.
+        TimePoint next_piece_at{};
         bool is_silenced = false;
 
         std::size_t left() const { return unsent.size() - sent; }
         bool has_more() const { return left() > 0 || (is_finishing && !end_was_sent); }
-        // Frees the memory, too. Unused slots would otherwise each keep a whole member table.
+        // Discards the unsent data and frees its memory. Otherwise, each unused slot of
+        // `connections_` would keep a buffer as large as a whole member table.
         void drop_unsent() {
             unsent = Bytes();
             sent = 0;

@@ -84,7 +84,7 @@ void World::crash(HostId id, bool power_off) {
     host.works_until = {};
     host.armed_at = TimePoint::max();
     host.is_paused = false;
-    // What the system held back for the process is lost.
+    // The input that was waiting for a paused or blocked process is lost with the process.
     for (const SimEvent& event : host.backlog) {
         if (event.kind == SimEventKind::datagram) packets_.remove(event.subject);
     }
@@ -115,8 +115,8 @@ void World::resume(HostId id) {
     for (const auto& [to, data] : std::exchange(host.unsent, {})) send(id, to, data);
     const std::vector<SimEvent> backlog = std::exchange(host.backlog, {});
     host.backlog_bytes = 0;
-    // A process that resumes may see its timers before or after its packets. The timers of a
-    // blocked process have run all the time.
+    // A paused process that resumes may see its timers before or after its packets, so the order is
+    // drawn at random. The timers of a blocked process never stopped, so they come first.
     const bool timers_first = was_blocked || rng_.below(2) == 0;
     if (timers_first) wake(id, host.armed_at);
     for (const SimEvent& event : backlog)
@@ -136,7 +136,8 @@ void World::step_clock(HostId id, Duration time) {
     arm_again(id, host);
 }
 
-// The clock has changed, and with it the time at which the next deadline is due.
+// Schedules the process's wake-up anew after its host's clock has changed, since its next deadline
+// now falls on another world time.
 void World::arm_again(HostId id, Host& host) {
     if (!host.is_running()) return;
     host.armed_at = TimePoint::max();
@@ -188,9 +189,10 @@ void World::handle(const SimEvent& event) {
     }
 }
 
-// Holds back events for a paused or blocked process, up to the size of the socket buffer. Wake-ups
-// of a paused process are dropped, since resume() schedules a new one. The system accepts
-// connections by itself.
+// Returns true if the event must not be handled now. Events for a paused or blocked process are
+// held back, packets only up to the size of the socket buffer. Wake-ups of a paused process are
+// dropped, since resume() schedules a new one. Dials are not held back, because the operating
+// system accepts connections without the process.
 bool World::defer(const SimEvent& event) {
     Host& host = at(event.host);
     if (!host.is_paused && !host.is_blocked) return wait_for_work(host, event) || wait_for_turn(host, event);
@@ -210,7 +212,7 @@ bool World::defer(const SimEvent& event) {
     return true;
 }
 
-// Holds an event back while the process computes.
+// Postpones an event while its process is busy computing (spend()). Returns whether it did.
 bool World::wait_for_work(const Host& host, const SimEvent& event) {
     const bool is_for_system =
         event.kind == SimEventKind::dial_arrived || event.kind == SimEventKind::dial_retried;
@@ -219,7 +221,8 @@ bool World::wait_for_work(const Host& host, const SimEvent& event) {
     return true;
 }
 
-// Holds a packet back while the process is busy with earlier ones.
+// Postpones a packet while its process is still reading earlier packets (set_read_time()). Returns
+// whether it did.
 bool World::wait_for_turn(Host& host, const SimEvent& event) {
     const bool has_waited = event.detail == 1;
     if (event.kind != SimEventKind::datagram || host.read_time == Duration::zero() || has_waited)
@@ -233,7 +236,8 @@ bool World::wait_for_turn(Host& host, const SimEvent& event) {
 
 void World::wake(HostId id, TimePoint at_time) {
     Host& host = at(id);
-    if (!host.is_running() || host.armed_at > std::max(at_time, now_)) return;  // stale
+    // Ignore a stale wake-up: the process has ended, or is to be woken later.
+    if (!host.is_running() || host.armed_at > std::max(at_time, now_)) return;
     host.armed_at = TimePoint::max();
     const auto deadline = host.process->next_deadline();
     if (!deadline || host.clock.when(*deadline) > now_) return arm(id, host);
@@ -244,7 +248,7 @@ void World::arm(HostId id, Host& host) {
     const auto deadline = host.process->next_deadline();
     if (!deadline) return;
     const TimePoint due = std::max(now_, host.clock.when(*deadline));
-    // A deadline later than the armed one is armed when that one comes due.
+    // Keep an earlier wake-up, if one is scheduled. When it comes due, wake() schedules the next.
     if (due >= host.armed_at) return;
     host.armed_at = due;
     queue_.push(due, SimEventKind::wake, id);
@@ -273,7 +277,8 @@ void World::perform(HostId id, Host& host) {
                 [&](const endpoint::FinishStream& stream) { streams_.finish(id, stream.id); },
                 [&](const endpoint::AbortStream& stream) { streams_.abort(id, stream.id); },
                 [&](const endpoint::ResolveSeed& asked) { resolve(id, asked); },
-                [](const endpoint::ForgetSeeds&) {},  // the name server answers anyway
+                // Lookups are not canceled: the simulated name server answers them anyway.
+                [](const endpoint::ForgetSeeds&) {},
                 [](const endpoint::Announce&) {},
                 [&](const endpoint::Finish&) {},
                 [](const endpoint::KeptReport&) {},
@@ -372,7 +377,8 @@ void World::launch(TimePoint at_time, HostId to, const SocketAddress& from, cons
     queue_.push(at_time, SimEventKind::datagram, to, name);
 }
 
-// ICMP's "port unreachable", for the processes that ask for it.
+// Sends ICMP's "port unreachable" back to the sender of a packet, if that sender has
+// `detect_closed_ports` set.
 void World::refuse(HostId sender, HostId receiver) {
     const auto listens = [this, sender] {
         return sender != no_host && host(sender).is_running() && !host(sender).is_paused &&

@@ -1,4 +1,5 @@
-// World: hosts, their processes and the network between them, on virtual time and from one seed.
+// World: simulates hosts, their processes and the network between them. Time is virtual, and all
+// randomness comes from one seed.
 //
 // Every process is the same endpoint::Endpoint that runs in production. The world takes the place
 // of the network and the clock: it delivers input, performs the requested actions in order, and
@@ -29,8 +30,8 @@
 
 namespace memberlist::sim {
 
-// Callbacks for everything that happens in a world. Event logs, traces and the auditor
-// implement it; the world knows nothing about them.
+// Callbacks for everything that happens in a World. Event logs, traces and the simulator's rule
+// checker (Auditor) implement this interface; the World knows nothing about them.
 struct Observer {
     virtual ~Observer() = default;
 
@@ -41,9 +42,11 @@ struct Observer {
 
     // A process requested an action. Called in order; `datagram` holds the bytes of a SendDatagram.
     virtual void on_action(HostId, const endpoint::Action&, BytesView /*datagram*/) {}
-    // A process took a step, and all its actions have been performed.
+    // A process has handled one input (a step), and all the actions that it asked for have been
+    // performed.
     virtual void on_step(HostId) {}
-    // An operation is about to start. Exactly one Finish must follow.
+    // An operation, such as a join, is about to start. Exactly one endpoint::Finish action must
+    // follow.
     virtual void on_operation(HostId, OpId) {}
     // A process wrote to a World::hashing_logger().
     virtual void on_log(HostId, const LogRecord&) {}
@@ -60,44 +63,49 @@ public:
 
     // --- hosts and their processes ---
     HostId add_host(std::string name, const SocketAddress& address);
-    // Starts a process on a host where none runs. `seed` initializes the generator of the protocol.
+    // Starts a process on a host where none runs. `seed` initializes the process's random
+    // generator.
     void boot(HostId id, endpoint::EndpointConfig config, core::Questions questions, std::uint64_t seed,
               Telemetry telemetry = Telemetry{Logger{}});
-    // A logger for boot() that adds the lines of all levels to effects_hash().
+    // Returns a logger, to be passed to boot(), that mixes log lines of all levels into
+    // effects_hash().
     Logger hashing_logger(HostId id);
     // Kills the process. With `power_off` the whole machine is off: it no longer refuses dials.
     void crash(HostId id, bool power_off = false);
-    // Changes the address of a host. No process may be running there, since it would not notice.
+    // Changes the address of a host. No process may be running there, since the process would not
+    // notice the change.
     void move(HostId id, const SocketAddress& address);
-    // Stops the process (SIGSTOP). The system still receives packets, up to the size of a socket
-    // buffer, and still accepts connections.
+    // Stops the process, as SIGSTOP does. Its operating system still receives packets, up to the
+    // size of a socket buffer, and still accepts connections.
     void pause(HostId id);
     // Holds back the packets that the process sends and everything that it receives, while its
     // timers keep running.
     void block_packets(HostId id) { at(id).is_blocked = true; }
-    // Ends a pause and a block.
+    // Undoes pause() and block_packets().
     void resume(HostId id);
     void set_skew(HostId id, std::int64_t skew_ppm);
     // Makes the clock of a host jump ahead.
     void step_clock(HostId id, Duration time);
     // Sets how long the process takes to read each packet. Default: no time.
     void set_read_time(HostId id, Duration time) { at(id).read_time = time; }
-    // Lets the process compute for that long: its own time runs ahead of the world's, and what it
-    // does next takes effect that late. Its input and its timers wait until the world has caught
-    // up.
+    // Simulates a computation that takes the process `time`. The process's own time runs ahead of
+    // the world's, so its next actions take effect that much later. Its input and its timers wait
+    // until the world has caught up.
     void spend(HostId id, Duration time) { at(id).works_until = now_at(id) + time; }
-    // Puts a TCP proxy in front of the host. While no process runs, it accepts dials and closes
-    // them.
+    // Puts a TCP proxy in front of the host. While no process runs on the host, the proxy accepts
+    // dials and closes them.
     void set_proxy(HostId id, bool has_proxy) { at(id).has_proxy = has_proxy; }
     // Sets the bytes that the host's proxy sends before it closes, as a server of another protocol
     // would. Default: none.
     void set_greeting(HostId id, Bytes greeting) { at(id).greeting = std::move(greeting); }
-    // Makes a host without a process forward each stream to one of `backends`, drawn at random,
-    // which may be the dialer. Packets are not forwarded. If no process runs on that backend, the
-    // dial fails as a direct one would, or, after set_proxy() for `id`, is accepted and closed.
+    // Turns a host without a process into a load balancer, which forwards each stream to one of
+    // `backends`, drawn at random. That backend may be the dialer itself. Packets are not
+    // forwarded. If no process runs on the backend, the dial fails as a direct dial would, or,
+    // after set_proxy() for `id`, is accepted and closed.
     void set_backends(HostId id, std::vector<HostId> backends) { at(id).backends = std::move(backends); }
 
-    // One call of a process, the actions that it asks for included.
+    // Makes the process on host `id` take one step: invokes `call` with the process, the host's
+    // time and a list for actions, and then performs the actions that the process has asked for.
     template <class Call>
     void step(HostId id, Call&& call) {
         Host& host = at(id);
@@ -108,7 +116,7 @@ public:
         perform(id, host);
         now_ = of_world;
     }
-    // Begins an operation of the process there.
+    // Begins an operation, such as a join, in the process on host `id`.
     void begin(HostId id, OpId operation_id, endpoint::Operation operation) {
         for (Observer* observer : observers_) observer->on_operation(id, operation_id);
         step(id, [&](endpoint::Endpoint& process, TimePoint now, endpoint::Actions& out) {
@@ -117,7 +125,8 @@ public:
     }
 
     // --- the name server ---
-    // Adds a record, which is answered after `delay`. Other names do not resolve.
+    // Makes `name` resolve to `addresses`. Each lookup takes `delay`. Names that were never set do
+    // not resolve.
     void set_name(const std::string& name, const std::vector<SocketAddress>& addresses, Duration delay) {
         names_[name] = {addresses, delay};
     }
@@ -125,12 +134,14 @@ public:
 
     // --- time ---
     TimePoint now() const { return now_; }
-    // The time that the process there has reached; see spend().
+    // The time that the process on host `id` has reached. It is ahead of now() while the process is
+    // busy computing (spend()).
     TimePoint now_at(HostId id) const { return std::max(now_, host(id).works_until); }
     // Handles the next event if it is due by `end`. Otherwise moves the time to `end` and returns
     // false.
     bool advance(TimePoint end);
-    // Calls a function at that time, after the events that were scheduled for it before.
+    // Calls `call` at the time `at`, after any events that were already scheduled for the same
+    // time.
     void call_at(TimePoint at, std::function<void()> call);
 
     // --- queries ---
@@ -184,14 +195,15 @@ private:
     EventQueue queue_;
     Network network_;
     std::deque<Host> hosts_;
-    std::unordered_map<SocketAddress, HostId> by_address_;  // never iterated
+    // Never iterated, so that the hash order cannot affect a simulation.
+    std::unordered_map<SocketAddress, HostId> by_address_;
     SlotTable<Packet> packets_;
     SlotTable<std::function<void()>> calls_;
     VirtualStreams streams_{*this};
     std::map<std::string, NameEntry> names_;
     std::size_t lookups_ = 0;
     std::vector<Observer*> observers_;
-    endpoint::Actions actions_;  // reused
+    endpoint::Actions actions_;  // filled by each step; a member to reuse its memory
     EffectsHash hash_;
     std::uint64_t events_ = 0;
 };
