@@ -25,21 +25,22 @@ namespace {
 struct SeedOutcome {
     RunPlan plan;
     RunResult result;
-    bool is_repeatable = true;  ///< False if a second run had other effects.
+    /// False if a second run of the same seed ended with another hash of its effects.
+    bool is_repeatable = true;
 };
 
-// Runs the seeds of a band side by side, each on one thread, and returns the results in the order
-// of the seeds. How many threads there are changes nothing but the time.
+// Simulates a range of random seeds (a band) in parallel, each seed on one thread, and hands out
+// the results by seed. The number of threads affects only how long this takes.
 class SeedRunner {
 public:
-    // Starts at once. `options` must outlive this object.
+    // Starts the threads at once. `options` must outlive this object.
     explicit SeedRunner(const BandOptions& options);
     ~SeedRunner() { stop(); }
     SeedRunner(const SeedRunner&) = delete;
     SeedRunner& operator=(const SeedRunner&) = delete;
 
-    // Waits for the outcome of a seed of the band. To be called once per seed, and not after
-    // stop().
+    // Waits until `seed` has been simulated, and returns its outcome. Call it once per seed, and
+    // not after stop().
     SeedOutcome outcome_of(std::uint64_t seed);
     // Waits for the seeds that are running, and begins no others.
     void stop();
@@ -102,7 +103,8 @@ void SeedRunner::stop() {
     threads_.clear();
 }
 
-// How many of the expected outcomes of the smoke phase were seen, over all seeds of a band.
+// Counts how many nodes heard some gossip in time during the smoke phase (chaos/smoke_phase.hpp),
+// and how many should have, summed over all seeds.
 struct Share {
     std::uint64_t count = 0;
     std::uint64_t expected = 0;
@@ -116,13 +118,15 @@ struct Share {
     }
 };
 
-// The shares required of a band, and the smallest band of which they are required.
-// tools/sim/README.md has the figures.
+// Over all seeds, this percentage of the nodes must hear of an update, and of a refutation, in time
+// during the smoke phase. A single seed may be unlucky, so the percentages are required only from
+// `smoke_seeds_min` seeds on. tools/sim/README.md describes the smoke phase.
 constexpr int informed_percent_min = 80;
 constexpr int refuted_percent_min = 90;
 constexpr std::uint64_t smoke_seeds_min = 30;
 
-// Totals over a band. If one of the counts is zero, the band proves nothing about what it counts.
+// Totals over all simulated seeds. A count of zero means that no seed exercised that kind of event,
+// so the seeds prove nothing about it.
 struct Sums {
     std::uint64_t runs = 0;
     std::uint64_t events = 0;
@@ -132,7 +136,8 @@ struct Sums {
     Share informed;
     Share refutations;
     bool is_hostile = false;  // every seed has a hostile member
-    bool runs_joins = false;  // the seeds are join runs, which have no smoke phase
+    // The seeds test joining (joins/join_run.hpp), and have no smoke phase.
+    bool runs_joins = false;
 
     void add(const HostileCounters& hostile) {
         const std::pair<const char*, std::uint64_t> sent[] = {
@@ -197,8 +202,8 @@ struct Sums {
         informed.add(run.smoke.informed, run.smoke.expected);
         refutations.add(run.smoke.refuted, run.smoke.suspected);
     }
-    // Returns the name of a count that is zero, or an empty string. In a short band, counts that
-    // need a particular configuration may be zero.
+    // Returns the name of a count that is zero, or an empty string. With fewer than 200 seeds,
+    // counts that need a rare configuration may be zero.
     std::string missing() const {
         constexpr std::uint64_t rare_demanded_from = 200;
         for (const auto& [name, count] : counts) {
@@ -212,8 +217,8 @@ struct Sums {
     }
 };
 
-// Why the smoke phase failed over the band. Empty if it did not, or if the band is too short to
-// tell.
+// Says why the gossip checks (chaos/smoke_phase.hpp) have failed, summed over all seeds. Empty if
+// they have passed, or if there are too few seeds to tell.
 std::string smoke_failure(const Sums& sums) {
     if (sums.runs_joins || sums.runs < smoke_seeds_min) return {};
     const auto too_few = [](const Share& share, int percent_min, const std::string& what) {

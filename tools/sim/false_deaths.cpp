@@ -29,7 +29,7 @@ std::string rounded(double value, int digits) {
     return text.str();
 }
 
-// The mean, and the time within which 90 % of them came.
+// Formats the mean of `seconds` and, in parentheses, their 90th percentile.
 std::string summary(std::vector<double> seconds) {
     if (seconds.empty()) return "-";
     std::sort(seconds.begin(), seconds.end());

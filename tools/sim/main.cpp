@@ -1,5 +1,5 @@
-// sim-run: runs a band of seeds or scenario files through the simulator, measures large clusters,
-// or says what to expect of a cluster.
+// sim-run: runs the simulator on a range of random seeds or on scenario files, measures large
+// clusters, or estimates the traffic and timing of a cluster.
 //
 // Exit code: 0 if all is in order, 1 if a rule was broken, a counter stayed at zero, a trace
 // differs or a large cluster did not settle in time, 2 if the command line or a scenario file is
@@ -65,7 +65,8 @@ std::vector<std::string> sizing_profiles() {
     return names;
 }
 
-// With `prints_json`, prints a JSON object instead of a table. Returns the exit code, which is 0.
+// Prints the estimates for a cluster of `nodes`, as a table or, with `prints_json`, as a JSON
+// object. Returns the exit code, which is 0.
 int print_sizing(std::size_t nodes, const std::string& profile, bool prints_json) {
     const scale::Sizing sizing = scale::expected_sizing(nodes, profiles.at(profile));
     const double bytes = sizing.probe_bytes + sizing.exchange_bytes;
@@ -124,8 +125,9 @@ std::string read(const std::string& file) {
     return std::move(*text);
 }
 
-// Returns the failure, or an empty string. If a rule was broken or an expectation was not met,
-// prints the trace and never records it.
+// Runs one scenario file, and returns the text of its failure, or an empty string. If a rule was
+// broken or an expectation was not met, prints the trace, and does not write it to the file even
+// with `rewrites`.
 std::string run_file(const std::string& file, bool rewrites) {
     const Scenario scenario = parse_scenario(file, read(file));
     const ScenarioResult result = run_scenario(scenario);
@@ -171,7 +173,8 @@ Result<Range> parse_range(const std::string& text, NumberRange allowed) {
     return Error{Errc::invalid_argument, "must be A or A..B with A <= B, each " + allowed.to_string()};
 }
 
-// Checks that the file can be written before the seeds run for hours.
+// Checks now that the file can be written, so that the error does not come after hours of
+// simulation.
 Result<std::string> parse_file_to_write(const std::string& path) {
     std::error_code unknown;
     const bool was_there = std::filesystem::exists(path, unknown) || unknown;
@@ -224,7 +227,7 @@ CLI::Option* add_sizing_options(CLI::App& app, Options& options) {
     return sized;
 }
 
-// Returns the options that say which seeds run, and how.
+// Adds the options that say which random seeds are simulated, and how, and returns them.
 std::vector<CLI::Option*> add_seed_options(CLI::App& app, BandOptions& band) {
     std::vector<CLI::Option*> of_seeds;
     of_seeds.push_back(

@@ -31,18 +31,19 @@ std::size_t resident_bytes() {
     return resident * 4096;
 }
 
-// What a run needs at least. tools/sim/README.md has the measurements.
+// The least memory that simulating `nodes` nodes needs: each node has a table entry for every node.
 std::size_t expected_bytes(std::size_t nodes) {
     constexpr std::size_t per_table_entry = 90;
     return nodes * nodes * per_table_entry;
 }
 
-// Thrown to end a run.
+// Thrown to end a measurement that exceeds its limit of time or memory.
 struct Stopped : std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
-// Prints now and then how far the cluster is, and stops it at the limits.
+// Prints the simulation's progress every ten seconds, and throws Stopped when the program exceeds
+// its limit of time or memory.
 class Watch {
 public:
     explicit Watch(const MeasureOptions& options) : options_(options) {}
@@ -75,8 +76,8 @@ private:
     TimePoint run_begun_{};
 };
 
-// What simulating a run took. Processor time, because other programs may make the run last many
-// times longer.
+// The resources that simulating one experiment took. We measure processor time, because other
+// programs on the machine can make the elapsed time many times longer.
 struct Cost {
     double virtual_seconds = 0;
     double processor_seconds = 0;
@@ -149,7 +150,8 @@ nlohmann::json numbers(const Run& run, const Outcome& outcome, std::size_t nodes
             {"is_met", outcome.is_met}};
 }
 
-// Makes one run. Returns whether it has kept its bound.
+// Carries out one experiment and prints its result. Returns whether the cluster kept the
+// experiment's limits.
 bool report(const Run& run, LargeCluster& cluster, const MeasureOptions& options, Watch& watch) {
     const Stopwatch stopwatch(cluster.cluster());
     if (run.starts_all) cluster.start_from_nothing(options.nodes);
@@ -183,7 +185,8 @@ bool report(const Run& run, LargeCluster& cluster, const MeasureOptions& options
     }
 }
 
-// The runs begin 30 seconds later, because no node makes its first push/pull before then.
+// Starts a cluster whose nodes already list each other, and runs it for one push/pull interval (30
+// seconds) before the experiments, because no node makes its first push/pull before then.
 void start_converged(LargeCluster& cluster, const MeasureOptions& options) {
     const Stopwatch stopwatch(cluster.cluster());
     cluster.start_converged(options.nodes);
@@ -226,7 +229,7 @@ int measure(const MeasureOptions& options) {
             is_well = report(run, cluster, options, watch) && is_well;
         }
     } catch (const Stopped&) {
-        return 1;  // report() has said why
+        return 1;  // report() has already printed the reason
     }
     return is_well ? 0 : 1;
 }

@@ -14,20 +14,21 @@ struct MeasureOptions {
     std::uint64_t minutes = 60;
     /// The program stops when it takes this much memory, and does not begin if it would.
     std::uint64_t gigabytes = 16;
-    /// See scale::Settings::lean.
+    /// Saves memory with no compression and shorter queues (scale::Settings::lean).
     bool is_lean = false;
     /// Prints a JSON object per run instead of a sentence.
     bool prints_json = false;
 };
 
-// The names of the runs, in the order in which measure() makes them.
+// The names of the experiments (experiments/runs.hpp), in the order in which measure() runs them.
 std::vector<std::string> measured_runs();
-// A line for each run: its name, and what happens.
+// Returns help text with a line for each experiment: its name, and what happens in it.
 std::string describe_runs();
 
-// Makes the runs one after the other in one cluster at LAN settings, and prints the result of each
-// as soon as it is known. Progress goes to standard error. Returns the exit code: 1 if a run has
-// not kept its bound or was stopped, 2 if there is too little memory to begin.
+// Carries out the experiments in `options.runs` one after the other, in one cluster at LAN
+// settings, and prints each result as soon as it is known. Progress goes to standard error. Returns
+// the exit code: 1 if an experiment exceeded its limits or was stopped, 2 if there is too little
+// memory to begin.
 int measure(const MeasureOptions& options);
 
 }  // namespace memberlist::sim

@@ -19,7 +19,8 @@ using nlohmann::json;
 
 struct Options {
     std::uint64_t seed = 1;
-    std::uint64_t runs = 1;  // with the seeds that follow
+    // How often to repeat the experiment, with `seed`, `seed` + 1 and so on.
+    std::uint64_t runs = 1;
     SwimGroup group;
     std::size_t periods = 40;
     double loss = 0;
@@ -54,7 +55,7 @@ void joins(const Options& options, std::uint64_t seed) {
     print({{"sizes", join_under_loss(options.group, options.loss, seed)}});
 }
 
-// All leaves happen in one cluster, because a large one takes long to start.
+// Measures `options.runs` leaves in the same cluster, because a large cluster takes long to start.
 void spread(const Options& options, std::uint64_t seed) {
     for (const NewsSpread& news : spread_leaves(options.group.nodes, options.loss, options.runs, seed)) {
         print({{"half", seconds(news.half)},
@@ -63,7 +64,8 @@ void spread(const Options& options, std::uint64_t seed) {
     }
 }
 
-// Runs `each` for every combination of a length and a gap.
+// Calls `each` for every combination of the length of a slow period (an "anomaly" in the Lifeguard
+// paper) and the gap between two such periods.
 template <class Each>
 void for_each_anomaly(const Options& options, Each each) {
     Anomalies anomalies = options.anomalies;

@@ -1,5 +1,5 @@
-// Progress: shows how far a long run is. A progress bar on a terminal, otherwise an occasional
-// line.
+// Progress: shows how many seeds have been simulated so far, as a progress bar on a terminal, and
+// otherwise as an occasional line.
 #pragma once
 
 #include <chrono>

@@ -6,7 +6,8 @@ namespace memberlist::sim {
 
 namespace {
 
-// The value of a fault that is a number of milliseconds. A scenario may contain any number.
+// Reads `fault.value` as milliseconds, but at most a day, because a scenario file may contain any
+// number.
 Duration milliseconds_of(const Fault& fault) {
     constexpr std::uint64_t day = 86'400'000;
     return std::chrono::milliseconds(std::min(fault.value, day));
@@ -33,7 +34,7 @@ void FaultInjector::skew_clocks(Rng rng) {
     }
 }
 
-// Drops calls that come due after the end of the chaos.
+// Runs `call` after `wait`, unless end() has been called by then.
 void FaultInjector::later(Duration wait, std::function<void()> call) {
     cluster_.at(cluster_.now() + wait, [this, call = std::move(call)] {
         if (is_active_) call();
@@ -79,8 +80,8 @@ void FaultInjector::crash(const Fault& fault) {
 
 void FaultInjector::restart(const Fault& fault) {
     if (nodes_.is_running(fault.node)) return;
-    // Without seeds, the halves of a partition might not recognize each other afterwards (README of
-    // core, "Partition healing").
+    // A node changes its address only if the cluster has seeds. Without seeds, the halves of a
+    // partition might not recognize each other afterwards (docs/guarantees.md, "Rejoining").
     if (fault.kind == FaultKind::move && swarm_.has_seeds) {
         ++counters_.moves;
         cluster_.move(nodes_.at(fault.node).name);
@@ -136,7 +137,7 @@ void FaultInjector::partition(const Fault& fault) {
     }
     cluster_.network().let_through(0, 1, fault.kind == FaultKind::one_way);
     later(fault.lasts, [this, partition = ++partition_] {
-        if (partition != partition_) return;  // another one has begun
+        if (partition != partition_) return;  // a newer partition has replaced this one
         for (std::uint32_t i = 0; i < nodes_.size(); ++i) cluster_.network().put_on_side(HostId{i}, 0);
     });
 }
@@ -213,7 +214,8 @@ void FaultInjector::send_messages(const Fault& fault) {
     const std::string& other = nodes_.at(fault.other).name;
     const std::string payload(1 + fault.value % 900, 'u');
     if (record.delegate) record.delegate->queue(to_bytes(std::string_view(payload).substr(0, 200)));
-    // Not checked for duplicates: the network may duplicate packets.
+    // This message bypasses the check for double delivery, because the network may duplicate
+    // packets.
     static_cast<void>(cluster_.send_best_effort(record.name, other, payload));
     nodes_.send_reliable(record.name, other, payload);
 }

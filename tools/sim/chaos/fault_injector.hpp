@@ -1,4 +1,5 @@
-// FaultInjector: applies the faults of a plan to the nodes of a seed run, each at its time.
+// FaultInjector: applies a list of planned faults (fault_plan.hpp) to a simulated cluster, each at
+// its time.
 #pragma once
 
 #include <cstdint>
@@ -19,19 +20,21 @@ struct FaultCounters {
     std::uint64_t skews = 0;  ///< Clocks that run fast or slow.
     std::uint64_t clock_steps = 0;
     std::uint64_t slow_links = 0;
-    std::uint64_t zones = 0;  ///< Beyond the first.
+    std::uint64_t zones = 0;  ///< The number of network zones, minus one.
 };
 
 class FaultInjector {
 public:
-    // All of them must outlive this object, and this object every step of the cluster.
+    // All three arguments must outlive this object, and the cluster must not run after this object
+    // is destroyed.
     FaultInjector(Cluster& cluster, SeedNodes& nodes, const Swarm& swarm)
         : cluster_(cluster), nodes_(nodes), swarm_(swarm) {}
 
-    // Divides the network into zones, degrades it to the chaos profiles of the swarm, and schedules
-    // the faults. `faults` must outlive this object.
+    // Divides the network into zones, degrades its links to the `chaos` profiles in Swarm, and
+    // schedules the faults. `faults` must outlive this object.
     void begin(const std::vector<Fault>& faults);
-    // Nothing that is still scheduled happens any more. The state of the network stays as it is.
+    // Cancels all faults and recoveries that are still scheduled. The state of the network stays as
+    // it is.
     void end() { is_active_ = false; }
     // Gives every clock a rate of its own.
     void skew_clocks(Rng rng);
@@ -60,7 +63,7 @@ private:
     SeedNodes& nodes_;
     const Swarm& swarm_;
     FaultCounters counters_;
-    std::uint64_t partition_ = 0;  // the number of the latest one
+    std::uint64_t partition_ = 0;  // the number of the latest partition
     bool is_active_ = false;
 };
 

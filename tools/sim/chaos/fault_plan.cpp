@@ -56,7 +56,8 @@ FaultKind pick_kind(Rng& rng) {
 
 bool spares_stable_nodes(FaultKind kind) { return kind <= FaultKind::leave; }
 
-// Mostly short, but sometimes longer than a node remembers dead members.
+// Draws how long a fault lasts: mostly a few seconds, but sometimes longer than a node remembers
+// dead members.
 Duration pick_length(FaultKind kind, Duration chaos, Rng& rng) {
     const Duration usual = rng.below(4) == 0 ? Duration(60s) : Duration(8s);
     return 50ms + rng.below(kind == FaultKind::one_way ? std::max(usual, chaos) : usual);

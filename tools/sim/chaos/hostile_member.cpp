@@ -13,9 +13,10 @@ namespace {
 using Versions = std::array<std::uint8_t, 6>;
 constexpr Versions common_versions{1, 5, 2, 0, 0, 0};
 
-// The second byte of an address. The nodes live in 10.0.0.0/16.
+// The second byte of the IP addresses that the hostile member makes up. Real nodes live in
+// 10.0.0.0/16.
 constexpr std::uint8_t own_network = 66;     // where invented members answer pings
-constexpr std::uint8_t silent_network = 77;  // where nobody lives
+constexpr std::uint8_t silent_network = 77;  // where nothing ever answers
 
 SocketAddress address_in(std::uint8_t network, std::uint64_t number) {
     const std::array<std::uint8_t, 4> octets{10, network, static_cast<std::uint8_t>(number >> 8),
@@ -27,7 +28,7 @@ bool is_in(std::uint8_t network, const SocketAddress& address) {
     return address.ip.mapped_bytes()[13] == network;
 }
 
-// The message refers to the arguments.
+// Builds an alive message. It holds views of the arguments, which must outlive it.
 wire::Alive alive_at(const SocketAddress& address, std::string_view name, std::uint32_t incarnation,
                      BytesView meta, const Versions& versions = common_versions) {
     return {.incarnation = incarnation,
@@ -45,7 +46,7 @@ Bytes encoded(const Message& message) {
     return out;
 }
 
-// Appends an entry of a push/pull.
+// Appends the member that `alive` describes to `table`, the member list of a push/pull.
 void add_entry(const wire::Alive& alive, Bytes& table) {
     wire::encode_push_node({.name = alive.node,
                             .address = alive.address,
@@ -174,7 +175,8 @@ void HostileMember::forge_deaths(const Target& target) {
     send_packet(target.name, address_in(own_network, 0), messages);
 }
 
-// The member is real or invented, and stays at its address.
+// Sends suspect and alive messages about one member in turn, at rising incarnations. The member may
+// be real or invented, and keeps its address.
 void HostileMember::alternate_news(const Target& target) {
     ++counters_.alternating_news;
     const core::Member& member = target.member;
@@ -192,7 +194,8 @@ void HostileMember::alternate_news(const Target& target) {
 
 void HostileMember::accuse_at_length(const Target& target) {
     ++counters_.long_accusers;
-    // Up to 512 bytes are believed.
+    // Nodes accept an accuser's name of up to 512 bytes, so draw lengths on both sides of that
+    // limit.
     const std::string accuser(rng_.below(rng_.below(2) == 0 ? 520 : 60'000), 'a');
     const wire::Suspect suspect{
         .incarnation = target.member.incarnation, .node = target.member.name(), .from = accuser};
@@ -220,8 +223,9 @@ void HostileMember::check_versions() {
 }
 
 void HostileMember::on_action(HostId host, const endpoint::Action& action, BytesView datagram) {
-    // Such a member is probed like any other until its suspicion ends. Healing must not dial it
-    // then.
+    // With `doubt_early_verdicts`, a node treats a forged death as a mere suspicion, and probes
+    // that member like any other until the suspicion ends. Such a probe may dial the member. Any
+    // later dial comes from partition healing, and breaks the rule.
     const auto doubts_death_at = [&](const SocketAddress& address) {
         const core::NodeContext& node = cluster_.world().process(host).state();
         const TimePoint now = cluster_.world().host(host).clock.show(cluster_.world().now());

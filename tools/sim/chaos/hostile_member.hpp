@@ -1,16 +1,17 @@
-// HostileMember: an inhabitant of the chaos that has the label and the keys, and sends well-formed
-// but malicious messages.
+// HostileMember: a simulated attacker that has the cluster's label and keys, and sends well-formed
+// but malicious messages during the chaos phase of a simulation.
 //
-// It knows every node's table and reaches every running node, even across partitions, and its
-// packets are never lost. Members that it invents answer pings, half of them, until it falls silent
-// at the end of the chaos.
+// It knows every node's member table and reaches every running node, even across partitions, and
+// its packets are never lost. Half of the members that it invents answer pings, until the chaos
+// phase ends.
 //
-// It leaves out what docs/security.md lists under "What a holder of the key can do", because that
-// may break the rules by design. It forges no leaves. It claims a name only from nodes that see its
-// owner alive, so it takes none. It raises the incarnation of a member only a little at a time.
+// It leaves out what docs/security.md lists under "What a holder of the key can do", because those
+// attacks may break the rules by design. It forges no leaves. It claims a member's name only at
+// nodes that see that member alive, so the claim never succeeds. It raises the incarnation of a
+// member only a little at a time.
 //
-// It checks two rules itself, which the auditor cannot know:
-// - versions: no node lists a member whose versions do not fit.
+// It checks two rules itself, because the Auditor does not know which members are forged:
+// - versions: no node lists a member whose protocol versions are incompatible.
 // - healing: no node dials a member that was forged as alive and dead in one packet.
 #pragma once
 
@@ -25,16 +26,21 @@
 
 namespace memberlist::sim {
 
-// What it sent. One message may hold many entries.
+// Counts the messages that the hostile member has sent, by kind of attack. One message may list
+// many members.
 struct HostileCounters {
-    std::uint64_t repeated_members = 0;  ///< Tables that list a live member up to 300 times.
-    std::uint64_t invented_members = 0;  ///< Tables of members that do not exist.
-    std::uint64_t odd_versions = 0;      ///< Members whose versions fit nobody.
-    std::uint64_t forged_deaths = 0;     ///< Members that are alive, then dead, in one packet.
-    std::uint64_t alternating_news = 0;  ///< Live members suspected and alive in turn.
-    std::uint64_t long_accusers = 0;     ///< Accusations by a name of up to 60,000 bytes.
-    std::uint64_t claimed_names = 0;     ///< Live members at another address.
-    std::uint64_t answered_pings = 0;    ///< By invented members.
+    std::uint64_t repeated_members = 0;  ///< Push/pulls that list one live member up to 300 times.
+    std::uint64_t invented_members = 0;  ///< Push/pulls that list members that do not exist.
+    /// Announcements of members with incompatible protocol versions.
+    std::uint64_t odd_versions = 0;
+    std::uint64_t forged_deaths = 0;  ///< Packets that call invented members alive, then dead.
+    /// Packets that call a live member suspect and alive in turn.
+    std::uint64_t alternating_news = 0;
+    /// Suspect messages whose accuser has a name of up to 60,000 bytes.
+    std::uint64_t long_accusers = 0;
+    /// Alive messages that claim a live member's name for another address.
+    std::uint64_t claimed_names = 0;
+    std::uint64_t answered_pings = 0;  ///< Acks sent in the name of invented members.
 
     std::uint64_t messages() const {
         return repeated_members + invented_members + odd_versions + forged_deaths + alternating_news +
@@ -44,23 +50,25 @@ struct HostileCounters {
 
 class HostileMember final : private Observer {
 public:
-    // `frame` is the configuration of the other nodes, with their keyring. `cluster`, `nodes` and
-    // `findings` must outlive this object, and this object every step of the cluster.
+    // `frame` holds the real nodes' settings for encoding packets and streams, including their
+    // keyring. `cluster`, `nodes` and `findings` must outlive this object, and the cluster must not
+    // run after this object is destroyed.
     HostileMember(Cluster& cluster, const SeedNodes& nodes, const frame::FrameConfig& frame,
                   std::uint64_t seed, Findings& findings);
     HostileMember(const HostileMember&) = delete;
     HostileMember& operator=(const HostileMember&) = delete;
 
     void begin();
-    // Nothing is sent or answered any more.
+    // Stops sending attacks and answering pings.
     void end();
 
-    // How many names it makes up that the nodes may come to know.
+    // How many invented member names may end up in the nodes' member tables.
     std::size_t names() const { return invented_ + forged_; }
     const HostileCounters& counters() const { return counters_; }
 
 private:
-    // A node that receives an attack, and a live member of its table.
+    // The node that receives an attack, and a live member from its table for the attack to be
+    // about.
     struct Target {
         const std::string& name;
         const core::Member& member;
@@ -95,7 +103,7 @@ private:
     PacketTap tap_{frame_};
     const std::size_t invented_;
     const std::size_t forged_;
-    const Duration pause_;  // between two attacks, on average
+    const Duration pause_;  // the average time between two attacks
     std::uint32_t deaths_ = 0;
     HostileCounters counters_;
     bool is_active_ = false;

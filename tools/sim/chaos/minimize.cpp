@@ -1,5 +1,6 @@
-// Delta debugging (Zeller and Hildebrandt, 2002): removes ever smaller parts of the list of faults,
-// and keeps each removal with which the run still breaks the rule.
+// Shrinks the fault list of a failing simulation by delta debugging (Zeller and Hildebrandt, 2002):
+// removes ever smaller parts of the list, and keeps each removal after which the same rule still
+// breaks.
 #include <algorithm>
 
 #include "sim/chaos/seed_run.hpp"

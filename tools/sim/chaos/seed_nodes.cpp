@@ -8,7 +8,8 @@ namespace memberlist::sim {
 
 namespace {
 
-// The host name under which the others look for a stable node.
+// The host name that other nodes use as a seed to reach `stable_node`, one of the nodes that never
+// restart.
 std::string seed_of(std::uint32_t stable_node) { return "seed-" + std::to_string(stable_node) + ".test"; }
 
 }  // namespace
@@ -46,7 +47,8 @@ void SeedNodes::boot(std::uint32_t node) {
     }
     if (swarm_.has_delegate) record.delegate = std::make_unique<SimDelegate>(choices.below(200));
     const auto customize = [&](endpoint::EndpointConfig& config, core::Questions& questions) {
-        // Depends on the boot: a node may restart as another release.
+        // The random choices depend on the number of boots, so that a node may restart as another
+        // release of the library.
         Rng own(seed_ * 77 + node + record.boots * 7'919);
         swarm_.configure(config, own);
         config.frame.keyring = record.keyring;
@@ -77,7 +79,7 @@ void SeedNodes::try_to_join(std::uint32_t node) {
     NodeRecord& record = records_[node];
     if (record.has_joined || record.has_left || record.join || !can_act(node)) return;
     if (swarm_.has_seeds && !record.is_returning) return;
-    // Half of all attempts go to a stable node.
+    // At least half of all join attempts go to one of the stable nodes, which never restart.
     Rng& rng = cluster_.world().rng();
     const std::size_t choices = rng.below(2) == 0 ? stable_nodes : records_.size();
     const auto target = static_cast<std::uint32_t>(rng.below(choices));
@@ -89,7 +91,7 @@ void SeedNodes::join(std::uint32_t node, std::uint32_t target) {
     NodeRecord& record = records_[node];
     record.join_target = target;
     const OpId join = cluster_.join(record.name, {records_[target].name});
-    // It fails at once if too many streams are open.
+    // The join has already failed if too many streams are open. Remember it only if it is pending.
     if (cluster_.result(record.name, join) == nullptr) record.join = join;
 }
 
@@ -97,8 +99,8 @@ void SeedNodes::on_finish(HostId host, const endpoint::Finish& finish) {
     NodeRecord& record = records_[static_cast<std::size_t>(host)];
     if (record.join != finish.operation) return;
     record.join.reset();
-    // Any other node may restart and forget this one, which would then be alone. A stable node does
-    // not.
+    // Only a join to a stable node counts. Any other target may restart and forget the joining
+    // node, which would then be alone.
     if (finish.join.joined > 0 && record.join_target < stable_nodes) record.has_joined = true;
 }
 
@@ -144,8 +146,9 @@ void SeedNodes::send_best_effort(const std::string& from, const std::string& to,
     static_cast<void>(cluster_.send_best_effort(from, to, payload));
 }
 
-// A node with as many streams as it may have refuses a further one, so a message gets several
-// attempts. The sender cannot tell: it has finished when the system has taken the message.
+// A node that has reached its limit of streams refuses a further one, so each message gets several
+// attempts. The sender does not notice a refusal: its send is complete once the operating system
+// has taken the message.
 void SeedNodes::check_stream_messages() {
     constexpr int attempts = 3;
     constexpr Duration patience = 1s;

@@ -1,4 +1,5 @@
-// SeedNodes: the nodes of a seed run, and what their operator does for them.
+// SeedNodes: manages the nodes of a randomized simulation (a "seed run", seed_run.hpp), as a human
+// operator would.
 //
 // The operator starts every process, owns the encryption keys, and records which user messages were
 // sent and delivered. Nodes without seeds of their own (Swarm::has_seeds) and nodes that have left
@@ -18,12 +19,13 @@
 
 namespace memberlist::sim {
 
-// What the operator knows about a node.
+// What SeedNodes, the simulated operator, knows about one node.
 struct NodeRecord {
     std::string name;
-    bool has_joined = false;  // through a stable node, which will not forget it
+    // Whether the node has joined through a node that never restarts, and so will not forget it.
+    bool has_joined = false;
     bool has_left = false;
-    bool is_returning = false;  // after a leave
+    bool is_returning = false;  // the node has left, and is now to join again
     std::optional<OpId> join;
     std::uint32_t join_target = 0;
     std::shared_ptr<Keyring> keyring;
@@ -35,13 +37,15 @@ class SeedNodes final : private Observer {
 public:
     static constexpr Duration join_interval = 2s;
 
-    // `cluster`, `swarm` and `findings` must outlive this object, and this object every step of the
-    // cluster.
+    // `cluster`, `swarm` and `findings` must outlive this object, and the cluster must not run
+    // after this object is destroyed.
     SeedNodes(Cluster& cluster, const Swarm& swarm, std::uint64_t seed, Findings& findings);
 
-    // Starts `count` nodes, n0 and so on. Every one of them joins the others until stop_joining().
+    // Starts `count` nodes, named n0, n1 and so on. Nodes that have not joined the cluster keep
+    // trying until stop_joining().
     void start(std::size_t count);
-    // Starts the process of a node that does not run, as a possibly different release.
+    // Starts the process of a stopped node. The new process may claim to be another release of the
+    // library.
     void boot(std::uint32_t node);
     void stop_joining() { is_joining_ = false; }
     bool have_all_joined() const;
@@ -58,17 +62,18 @@ public:
     // false without encryption, or while another rotation is under way.
     using Later = std::function<void(Duration, std::function<void()>)>;
     bool rotate_key(Bytes key, const Later& later);
-    // Completes a rotation that was interrupted, on one node.
+    // Completes an interrupted key rotation on one node: installs all current keys, and selects the
+    // primary key.
     void complete_rotation(std::uint32_t node);
 
-    // Send user messages with unique payloads, and check how often they are delivered.
-    // Returns the payload, which begins with a number of its own.
+    // These two functions send a user message with a unique payload, and count how often it is
+    // delivered. send_reliable() puts a unique number before `payload`, and returns the result.
     std::string send_reliable(const std::string& from, const std::string& to, std::string payload);
     void send_best_effort(const std::string& from, const std::string& to, const std::string& payload);
-    // Reports a message of send_best_effort() that nobody has received.
+    // Reports a broken rule if nobody has received the message with this payload.
     void expect_delivery(const std::string& payload) { deliveries_.on_arrival_due(payload); }
-    // Each node sends the next one a message over a stream. Reports messages that do not arrive.
-    // Call it only when no faults are active.
+    // Makes each running node send the next node a message over a stream, and reports a broken rule
+    // for each message that does not arrive. Call it only when no faults are active.
     void check_stream_messages();
 
 private:
@@ -85,7 +90,7 @@ private:
     DeliveryChecker deliveries_;
     std::uint64_t messages_ = 0;
     std::vector<NodeRecord> records_;
-    std::vector<Bytes> keys_;  // primary first
+    std::vector<Bytes> keys_;  // the current encryption keys, primary first
     bool is_joining_ = true;
 };
 

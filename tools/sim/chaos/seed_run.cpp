@@ -74,7 +74,8 @@ void SeedRun::bootstrap() {
 }
 
 void SeedRun::run_smoke_phase() {
-    // A node that is still joining would spread the update itself, by push/pull.
+    // Wait until all joins are over. A node that is still joining would spread the smoke phase's
+    // metadata update by push/pull, and that phase is meant to test gossip.
     cluster_.run_until([this] { return nodes_.have_all_joined(); }, bootstrap_limit);
     Rng rng(plan_.seed * 77'003 + 11);
     const auto pick = [&] { return static_cast<std::uint32_t>(rng.below(nodes_.size())); };
@@ -118,8 +119,8 @@ void SeedRun::end_chaos() {
     for (std::uint32_t i = 0; i < nodes_.size(); ++i) {
         if (!nodes_.is_running(i)) continue;
         if (nodes_.is_paused(i)) cluster_.resume(nodes_.at(i).name);
-        // A process that has left ends now. If it went on answering pings, a node that missed its
-        // leave would see it alive for good, as in Go.
+        // Shut down a process that has left the cluster. If it went on answering pings, a node that
+        // missed its leave would see it alive for good, as in Go.
         if (nodes_.at(i).has_left) cluster_.shutdown(nodes_.at(i).name);
         if (nodes_.is_running(i)) nodes_.complete_rotation(i);
     }
@@ -137,7 +138,8 @@ CalmFacts SeedRun::calm_facts() const {
     for (std::uint32_t i = 0; i < nodes_.size(); ++i) {
         if (!nodes_.is_running(i)) ++facts.gone;
     }
-    // A step of its clock makes a node believe that members have been lost for longer.
+    // A node whose clock has jumped ahead believes that members have been lost for longer, so add
+    // the largest lead of any clock.
     Duration ahead{};
     for (std::uint32_t i = 0; i < nodes_.size(); ++i) {
         const TimePoint shown = cluster_.world().host(HostId{i}).clock.show(cluster_.now());
@@ -183,7 +185,8 @@ void SeedRun::check_end() {
     nodes_.stop_joining();
     auditor_.check_calm();
     check_join();
-    // Leave operations of every kind open when the nodes shut down.
+    // Start a join, a ping and a reliable send on each node, to check that the shutdown ends
+    // operations that are still open.
     for (std::uint32_t i = 0; i < nodes_.size(); ++i) {
         if (!nodes_.can_act(i)) continue;
         cluster_.join(nodes_.at(i).name, {"n0"});
@@ -196,7 +199,8 @@ void SeedRun::check_end() {
 
 // Restarts a node. When its join has ended, it must list all members, without help from gossip.
 void SeedRun::check_join() {
-    constexpr int attempts = 10;  // a node refuses a push/pull when it has too many
+    // A node refuses a push/pull while it is handling too many others.
+    constexpr int attempts = 10;
     std::uint32_t node = nodes_.size() - 1;
     while (node >= stable_nodes && !nodes_.is_running(node)) --node;
     if (node < stable_nodes) return;

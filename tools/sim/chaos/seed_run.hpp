@@ -1,10 +1,11 @@
-// A seed run: a cluster is started, passes the smoke phase (smoke_phase.hpp), goes through chaos,
-// and must be in order once it has been left alone again.
+// A seed run is one simulation that follows from one random seed. A cluster starts, shows that
+// gossip works (smoke_phase.hpp), suffers random faults (the "chaos"), and must recover once the
+// faults have ended (the "calm").
 //
-// A run is a pure function of its plan, and a plan of (seed, nodes, ticks): equal plans end with
-// equal hashes of all effects. The seed picks the configuration (Swarm) and the faults (FaultPlan).
-// Every rule is checked at every step (Auditor). In the calm all nodes must agree within a bound
-// that follows from the configuration (convergence_bound.hpp).
+// A run is a pure function of its RunPlan, which follows from the seed and the numbers of nodes and
+// ticks: equal plans end with equal hashes of all effects. The seed picks the configuration (Swarm)
+// and the faults (fault_plan.hpp). The Auditor checks every rule at every step. In the calm, all
+// nodes must agree within a bound that follows from the configuration (convergence_bound.hpp).
 #pragma once
 
 #include <cstdint>
@@ -28,11 +29,12 @@ inline constexpr Duration tick = 10ms;
 struct RunPlan {
     std::uint64_t seed = 1;
     std::size_t nodes = 8;
-    std::uint64_t ticks = 6'000;  ///< How long the chaos lasts.
+    std::uint64_t ticks = 6'000;  ///< How long faults are injected, in ticks of 10 ms.
     std::vector<Fault> faults;
-    bool is_hostile = false;  ///< A hostile member takes part in the chaos (hostile_member.hpp).
+    /// Whether a malicious member attacks the nodes while faults are injected (hostile_member.hpp).
+    bool is_hostile = false;
 
-    // Picks the faults, and whether there is a hostile member.
+    // Derives a plan from `seed`: picks the faults, and whether there is a hostile member.
     static RunPlan of(std::uint64_t seed, std::size_t nodes, std::uint64_t ticks);
 };
 
@@ -43,7 +45,7 @@ struct RunResult {
     std::vector<Finding> findings;  ///< Empty if no rule was broken.
     std::uint64_t hash = 0;
     std::uint64_t events = 0;
-    Duration calm_needed{};  ///< From the end of the chaos until all nodes agreed.
+    Duration calm_needed{};  ///< The time from the end of the faults until all nodes agreed.
     Duration calm_bound{};
     NetworkCounters network;
     StreamCounters streams;
@@ -51,8 +53,9 @@ struct RunResult {
     SmokeResult smoke;
     FaultCounters faults;
     HostileCounters hostile;
-    // Only of a join run (joins/join_run.hpp).
-    std::map<std::string, std::uint64_t> join_counts;  ///< By outcome of a join.
+    // Only run_joins() (joins/join_run.hpp) fills the following two fields.
+    /// How often each outcome of a join occurred.
+    std::map<std::string, std::uint64_t> join_counts;
     std::string join_trace;
 };
 

@@ -34,8 +34,9 @@ const core::Member* SmokePhase::find(std::uint32_t observer, const std::string& 
     return id ? &members[*id] : nullptr;
 }
 
-// Messages that are already queued would be sent first. If a queue does not empty in the time it
-// would take to send its messages one by one, the checks go ahead anyway and show the consequences.
+// Waits until no node has gossip queued, because old messages would be sent before those under
+// test. If a queue does not empty in the time it would take to send its messages one by one, the
+// checks go ahead anyway and show the consequences.
 void SmokePhase::wait_for_empty_queues(const SmokePlan& plan) {
     const auto are_empty = [this] {
         for (std::uint32_t i = 0; i < nodes(); ++i) {
@@ -75,7 +76,8 @@ void SmokePhase::run_to(TimePoint end) {
 
 bool SmokePhase::pause_until_suspected(const SmokePlan& plan) {
     cluster_.pause(watched_);
-    // Each other node probes everybody within two rounds, and a probe ends after one interval.
+    // Every other node probes the paused node within two passes over its member list, and a probe
+    // ends after one interval.
     const TimePoint deadline = cluster_.now() + plan.swim.probe_interval * (2 * nodes() + 1);
     while (!first_suspected_ && findings_.empty() && cluster_.world().advance(deadline)) {
     }

@@ -1,17 +1,18 @@
-// SmokePhase: checks, before the chaos begins, that gossip works without help from push/pull.
+// SmokePhase: checks, before a simulation injects any faults, that gossip works without help from
+// push/pull.
 //
-// The convergence bound of a seed run is so generous that push/pulls alone meet it, so the end of a
-// run does not show whether any gossip was sent. This phase runs two checks on an undisturbed
-// network:
+// After the faults, the cluster gets so much time to converge that push/pulls alone would suffice.
+// So the end of a simulation does not show whether any gossip was sent. This phase runs two checks
+// on an undisturbed network:
 // - Dissemination: one node updates its metadata. When gossip about it is over, count the nodes
 //   that know the update.
 // - Refutation: one node is paused until somebody suspects it, then resumed. Before the suspicion
 //   could expire, count the accusers that see it alive again, at a higher incarnation.
 //
 // Gossip picks its targets at random, so the counts of one run prove nothing: sim-run adds them up
-// over a band of seeds and requires a minimum. Two things hold in every run, and are reported as
-// findings: a node stores its own update, and no member is declared dead before a suspicion could
-// have expired.
+// over many seeds and requires a minimum. Two things must hold in every run, and are reported as
+// broken rules otherwise: a node stores its own update, and no member is declared dead before a
+// suspicion could have expired.
 #pragma once
 
 #include <set>
@@ -23,24 +24,26 @@
 namespace memberlist::sim {
 
 struct SmokeResult {
-    std::uint64_t expected = 0;   ///< Nodes that should know the update.
-    std::uint64_t informed = 0;   ///< Nodes that do.
+    std::uint64_t expected = 0;   ///< Nodes that should have heard of the metadata update.
+    std::uint64_t informed = 0;   ///< Nodes that heard of the update in time.
     std::uint64_t suspected = 0;  ///< Nodes that suspected the paused node.
-    std::uint64_t refuted = 0;    ///< Those that heard its refutation in time.
+    std::uint64_t refuted = 0;    ///< Suspecting nodes that heard the refutation in time.
 };
 
-// Every node of the cluster must be running and know all others.
+// Says which node SmokePhase updates and which it pauses. Every node of the cluster must be running
+// and know all others.
 struct SmokePlan {
     core::SwimConfig swim;
     std::uint32_t updated_node = 0;
-    SimDelegate* delegate = nullptr;  ///< The updated node's; null if it has none.
+    SimDelegate* delegate = nullptr;  ///< The delegate of `updated_node`; null if it has none.
     std::uint64_t new_meta = 0;
     std::uint32_t paused_node = 0;
 };
 
 class SmokePhase final : private Observer {
 public:
-    // `cluster` and `findings` must outlive this object, and this object every step of the cluster.
+    // `cluster` and `findings` must outlive this object, and the cluster must not run after this
+    // object is destroyed.
     SmokePhase(Cluster& cluster, Findings& findings);
 
     SmokeResult run(const SmokePlan& plan);
@@ -63,7 +66,7 @@ private:
     Cluster& cluster_;
     Findings& findings_;
     SmokeResult result_;
-    std::string watched_;  // the node whose suspicion is watched; empty if none is
+    std::string watched_;  // the name of the paused node; empty outside the refutation check
     std::set<std::uint32_t> accusers_;
     std::optional<TimePoint> first_suspected_;
 };

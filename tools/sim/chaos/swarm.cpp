@@ -48,7 +48,8 @@ LinkProfile pick_network(Rng& rng) {
     link.dial_refused_ppm = share(3, 100'000);
     link.dial_hangs_ppm = share(3, 50'000);
     link.piece_max = one_in(2, rng) ? 200 : 16'384;
-    // Small and slow enough to matter: a full packet has 1400 bytes.
+    // The MTU and the bandwidth are drawn low enough to affect gossip, whose full packets have 1400
+    // bytes.
     if (one_in(4, rng)) link.mtu = 600 + rng.below(900);
     if (one_in(6, rng)) {
         link.bytes_per_second = 500 + rng.below(8'000);
@@ -62,8 +63,8 @@ std::uint32_t pick_pings_per_probe(Rng& rng) {
     return one_in(8, rng) ? 3 + static_cast<std::uint32_t>(rng.below(8)) : 2;
 }
 
-// Limits that a small cluster reaches. `has_seeds` says whether nodes can find each other without
-// remembering each other.
+// Draws limits so low that a small cluster reaches them. `has_seeds` says whether the nodes have
+// seed addresses, through which they find each other even after forgetting each other.
 void pick_limits(endpoint::EndpointConfig& config, std::size_t nodes, bool has_seeds, Rng& rng) {
     core::SwimConfig& swim = config.swim;
     if (one_in(6, rng)) swim.limits.relays = 1 + rng.below(3);
@@ -71,13 +72,15 @@ void pick_limits(endpoint::EndpointConfig& config, std::size_t nodes, bool has_s
     if (one_in(6, rng)) swim.merge_effects_per_step = 1 + rng.below(4);
     if (one_in(6, rng)) swim.members_encoded_per_step = 1 + rng.below(4);
     if (one_in(6, rng)) config.streams.push_pulls_max = 1 + rng.below(4);
-    // Enough for a few push/pulls of the whole cluster.
+    // This many bytes suffice for a few push/pulls that list the whole cluster.
     if (one_in(6, rng)) config.streams.held_bytes_max = (64 + 2 * nodes) * 1024;
     if (one_in(6, rng)) config.streams.seeds_remembered_max = 1 + rng.below(3);
-    // The halves of a partition find each other through the members that they remember.
+    // Limit the remembered lost members only if there are seeds. Without seeds, the halves of a
+    // partition find each other only through the members that they remember.
     if (one_in(6, rng) && has_seeds) swim.lost_members_max = 1 + rng.below(3);
-    // Only invented members can fill these tables. The last eighth is for members that have
-    // answered before, and has to hold all nodes.
+    // Only members that an attacker invents can fill a member table of this size. An eighth of the
+    // table is reserved for members that have answered before, and that eighth must have room for
+    // all real nodes.
     constexpr std::size_t reserved_part = 8;
     constexpr std::size_t name_and_meta_bytes = 256;
     if (one_in(3, rng)) swim.limits.members = reserved_part * nodes;
@@ -86,7 +89,8 @@ void pick_limits(endpoint::EndpointConfig& config, std::size_t nodes, bool has_s
             reserved_part * nodes * core::MemberTable::bytes_of(0, name_and_meta_bytes);
 }
 
-// What older releases announced: some highest protocol version, and that they speak version 2.
+// Draws the versions that an older release would announce: it speaks protocol version 2, and
+// understands versions up to a random maximum from 2 to 5.
 ProtocolVersions older_versions(Rng& rng) {
     ProtocolVersions versions;
     versions.protocol_max = static_cast<std::uint8_t>(2 + rng.below(4));
@@ -144,7 +148,8 @@ Swarm::Swarm(Rng rng, std::size_t nodes) {
     chaos_between_zones = pick_network(rng);
     chaos_between_zones.delay += rng.below(Duration(150ms));
     calm_between_zones = calm;
-    calm_between_zones.delay += rng.below(Duration(60ms));  // no timeout expires
+    // The added delay is short enough that no timeout expires.
+    calm_between_zones.delay += rng.below(Duration(60ms));
     pick_limits(config, nodes, has_seeds, rng);
     config.swim.prefer_responsive_helpers = one_in(4, rng);
     config.swim.extend_suspicions_on_loss = one_in(4, rng);
@@ -152,7 +157,8 @@ Swarm::Swarm(Rng rng, std::size_t nodes) {
     if (!key.empty() && one_in(2, rng)) core::use_own_cluster(config.swim);
     if (config.swim.probe_timeout == core::SwimConfig().probe_timeout && one_in(4, rng)) {
         core::use_fast_timing(config.swim);
-        calm_between_zones.delay = std::min<Duration>(calm_between_zones.delay, 25ms);  // its limit
+        // The fast timing is meant for round trips of at most 50 ms.
+        calm_between_zones.delay = std::min<Duration>(calm_between_zones.delay, 25ms);
     }
     config.swim.detect_closed_ports = one_in(4, rng);
 }

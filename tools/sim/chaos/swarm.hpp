@@ -1,6 +1,6 @@
-// Swarm: the random configuration of one seed's cluster. Which features are on and how bad the
-// network is depends on the seed, so that a band of seeds covers many combinations (TigerBeetle:
-// swarm testing).
+// Swarm: draws the random configuration of one simulated cluster. The random seed decides which
+// features are on and how bad the network is, so that many seeds cover many combinations
+// (TigerBeetle: swarm testing).
 #pragma once
 
 #include <array>
@@ -14,25 +14,29 @@
 namespace memberlist::sim {
 
 struct Swarm {
-    endpoint::EndpointConfig config;  ///< Common to all nodes; see configure().
-    Bytes key;                        ///< Empty for plain text.
-    bool mixes_versions = false;      ///< Some nodes claim to be of older releases.
+    /// The settings common to all nodes. configure() adds the differences between nodes.
+    endpoint::EndpointConfig config;
+    Bytes key;                    ///< The encryption key; empty for plain text.
+    bool mixes_versions = false;  ///< Some nodes claim to be of older releases.
     bool mixes_compression = false;
     bool has_delegate = false;
     bool has_seeds = false;  ///< Nodes join by themselves (EndpointConfig::seeds).
     std::int64_t skew_max_ppm = 0;
-    std::uint32_t zones = 1;  ///< Node i is in zone i % zones, from the beginning of the chaos.
+    /// The number of network zones. Once faults begin, node i is in zone i % zones.
+    std::uint32_t zones = 1;
 
-    // Of links within a zone and between two zones, during the chaos and afterwards.
+    // The quality of links within a zone and between two zones, while faults are injected (`chaos`)
+    // and afterwards (`calm`).
     LinkProfile chaos;
     LinkProfile chaos_between_zones;
     LinkProfile calm;
     LinkProfile calm_between_zones;
 
-    // For a cluster of `nodes` nodes.
+    // Draws a configuration for a cluster of `nodes` nodes.
     Swarm(Rng rng, std::size_t nodes);
 
-    // Sets everything but `node.local`. Mixed settings are drawn from `rng`, per node.
+    // Overwrites `node` with `config`, but keeps the node's identity, `node.local`. Settings that
+    // differ between nodes (versions and compression) are drawn from `rng`.
     void configure(endpoint::EndpointConfig& node, Rng& rng) const;
     std::string to_string() const;
 };

@@ -1,5 +1,5 @@
-// BoundsChecker: no queue or table of a node exceeds its limit, and none keeps entries that are
-// over.
+// BoundsChecker: checks that no queue or table of a node exceeds its limit, and that no node keeps
+// entries for pings that have ended.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +23,7 @@ struct Sizes {
     std::size_t user_pings = 0;  ///< Pings in flight for the application.
 };
 
-// `streams`: the streams that `process` has not closed.
+// Measures the queues and tables of `process`. `streams` are the streams that it has not closed.
 inline Sizes sizes_of(const endpoint::Endpoint& process, const std::map<StreamId, StreamRef>& streams) {
     const core::NodeContext& state = process.state();
     const auto accepted = static_cast<std::size_t>(std::count_if(
@@ -42,7 +42,8 @@ class BoundsChecker {
 public:
     explicit BoundsChecker(Findings& findings) : findings_(findings) {}
 
-    // `names` is the number of names ever used. Tables of members must not exceed it.
+    // Checks `sizes` against the limits in `config`. `names` is the number of member names ever
+    // used in the cluster, which no table of members may exceed either.
     void on_step(std::string_view node, const Sizes& sizes, const endpoint::EndpointConfig& config,
                  std::size_t names) {
         const core::SwimConfig& swim = config.swim;
@@ -54,7 +55,8 @@ public:
         check(node, "dialed streams", sizes.dialed, config.streams.dialed_max);
         check(node, "relayed pings", sizes.relays, swim.limits.relays);
     }
-    // Called when all nodes have been answering for longer than a ping may take.
+    // Checks that no pings are left in flight. Call it when all nodes have been answering for
+    // longer than a ping may take.
     void on_calm(std::string_view node, const Sizes& sizes) {
         check(node, "relayed pings in the calm", sizes.relays, 0);
         check(node, "pings of the application in the calm", sizes.user_pings, 0);

@@ -1,5 +1,5 @@
-// BroadcastLimitChecker: a node sends the same message about a member no more often than its limit
-// allows.
+// BroadcastLimitChecker: checks that a node gossips the same message about a member no more often
+// than its retransmit limit allows.
 //
 // A node queues one message per member at a time, so a message with other contents is a newer one,
 // and the count starts again.
@@ -18,18 +18,19 @@ class BroadcastLimitChecker {
 public:
     explicit BroadcastLimitChecker(Findings& findings) : findings_(findings) {}
 
-    // `content` is a hash of the bytes of the message.
+    // Counts one transmission of a message about the member `subject`. `content` is a hash of the
+    // message's bytes.
     void on_broadcast(std::string_view sender, std::string_view subject, std::uint64_t content,
                       std::uint32_t limit) {
         Sent& sent = sent_[key_of(sender, subject)];
         if (sent.content != content) sent = {content, 0};
-        if (++sent.times != limit + 1) return;  // report it only once
+        if (++sent.times != limit + 1) return;  // report the excess only once
         findings_.add("broadcast limit", std::string(sender) + " sent the same message about " +
                                              std::string(subject) + " more than " + std::to_string(limit) +
                                              " times");
     }
-    // The sender's view of the subject has changed or is gone, so it may send the same message
-    // again.
+    // Resets the count, because the sender's record of the member `subject` has changed or is gone.
+    // The sender may then gossip the same message again.
     void on_change(std::string_view sender, std::string_view subject) {
         sent_.erase(key_of(sender, subject));
     }
@@ -44,7 +45,8 @@ private:
     }
 
     Findings& findings_;
-    std::unordered_map<std::string, Sent> sent_;  // never iterated
+    // Never iterated, so that the hash order cannot affect a simulation.
+    std::unordered_map<std::string, Sent> sent_;
 };
 
 }  // namespace memberlist::sim

@@ -1,5 +1,5 @@
-// ConvergenceChecker: once nothing disturbs the cluster, all nodes agree within a bound and keep
-// agreeing.
+// ConvergenceChecker: checks that, once nothing disturbs the cluster, all nodes agree on the
+// members within a time limit, and keep agreeing.
 #pragma once
 
 #include <string>
@@ -11,15 +11,16 @@ namespace memberlist::sim {
 
 class ConvergenceChecker {
 public:
-    // Until `drain` has passed the nodes may disagree again: a stalled stream may bring a dead
-    // member back to a node that has forgotten it, and an unanswered probe ends in a suspicion.
+    // The nodes must agree within `bound` after the faults end. During the first `drain` of that
+    // time, they may agree and then disagree again: a stalled stream may bring a dead member back
+    // to a node that has forgotten it, and an unanswered probe ends in a suspicion.
     ConvergenceChecker(Findings& findings, Duration bound, Duration drain)
         : findings_(findings), bound_(bound), drain_(drain) {}
 
     Duration bound() const { return bound_; }
 
-    // Called regularly. `calm` is the time since the beginning of the calm, `disagreement` what the
-    // nodes disagree on, empty if they agree.
+    // Call it regularly. `calm` is the time since the faults ended. `disagreement` describes what
+    // the nodes disagree on, and is empty if they agree.
     void on_check(Duration calm, const std::string& disagreement) {
         const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(calm).count();
         const std::string when = std::to_string(seconds) + " s into the calm: ";

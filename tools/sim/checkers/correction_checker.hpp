@@ -1,6 +1,8 @@
-// CorrectionChecker: a node sends corrections (core/rules/corrections.hpp) about a member once per
-// probe interval at most, and about a limited number of members in an interval. A verdict about a
-// closed port goes to each member once.
+// CorrectionChecker: checks the rate limits on corrections, the packets that tell a peer directly
+// that its view of a member is out of date (core/rules/corrections.hpp). A node may send
+// corrections about a member once per probe interval, and about a limited number of members per
+// interval. If it declares a member dead because of a closed port, it may send that verdict to each
+// member once.
 #pragma once
 
 #include <deque>
@@ -17,26 +19,29 @@ namespace memberlist::sim {
 
 class CorrectionChecker {
 public:
-    // If two versions of one incarnation exist, both are sent.
+    // One correction may take two packets: if a member has two different records at one
+    // incarnation, both are sent.
     static constexpr std::size_t packets_per_subject = 2;
-    // 32 members, in two intervals: the one that we look at can overlap two of the node's.
+    // A node may correct 32 members per interval. We allow twice that, because the sliding window
+    // that we check can overlap two of the node's intervals.
     static constexpr std::size_t packets_per_interval = 2 * 32 * packets_per_subject;
 
-    // What one process has sent recently.
+    // The corrections that one process has sent recently.
     struct History {
         struct Recent {
             TimePoint since{};
             std::size_t packets = 0;
         };
         std::unordered_map<std::string, Recent> by_subject;
-        std::deque<TimePoint> packets;  // times of those in the last interval
+        std::deque<TimePoint> packets;  // when each packet of the last interval was sent
         TimePoint last_verdict{};
         std::set<SocketAddress> told_of_verdict;
     };
 
     explicit CorrectionChecker(Findings& findings) : findings_(findings) {}
 
-    // `sender` sent a correction about `subject` at `now` on its own clock.
+    // Call it when `sender` has sent a correction about the member `subject`. `now` is on the
+    // sender's own clock.
     void on_correction(std::string_view sender, std::string_view subject, TimePoint now, Duration interval,
                        History& history) {
         History::Recent& recent = history.by_subject[std::string(subject)];

@@ -1,5 +1,5 @@
-// DeliveryChecker: a user message that the network cannot duplicate is delivered at most once, and
-// exactly once if nothing could have stopped it.
+// DeliveryChecker: checks that a user message that the network cannot duplicate is delivered at
+// most once, and exactly once if nothing could have stopped it.
 //
 // The network never duplicates messages on streams, and duplicates no packets while it is
 // undisturbed.
@@ -17,9 +17,10 @@ class DeliveryChecker {
 public:
     explicit DeliveryChecker(Findings& findings) : findings_(findings) {}
 
-    // Every message must be unique.
+    // Registers a message whose deliveries are to be counted. Every message must be unique.
     void on_sent(std::string_view message) { times_.emplace(message, 0); }
-    // Messages without on_sent() are ignored, since packets may be duplicated.
+    // Reports a message that arrives a second time. Messages that were not registered with
+    // on_sent() are ignored, since the network may duplicate their packets.
     void on_delivered(std::string_view node, std::string_view message) {
         const auto sent = times_.find(message);
         if (sent == times_.end() || ++sent->second != 2) return;
@@ -30,7 +31,7 @@ public:
         const auto sent = times_.find(message);
         return sent != times_.end() && sent->second > 0;
     }
-    // Reports the message if it has not arrived.
+    // Reports a broken rule if `message` was registered with on_sent() and has not arrived.
     void on_arrival_due(std::string_view message) {
         const auto sent = times_.find(message);
         if (sent == times_.end() || sent->second > 0) return;

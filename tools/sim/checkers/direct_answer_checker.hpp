@@ -1,5 +1,5 @@
-// DirectAnswerChecker: a node answers its accusers directly at most twice per probe interval
-// (core/rules/refutation.hpp).
+// DirectAnswerChecker: checks that a node sends its refutation directly to a member that suspects
+// it at most twice per probe interval (core/rules/refutation.hpp).
 #pragma once
 
 #include <deque>
@@ -13,15 +13,16 @@ namespace memberlist::sim {
 
 class DirectAnswerChecker {
 public:
-    // The interval that we look at can overlap two of the node's.
+    // A node may send two answers per interval. We allow twice that, because the sliding window
+    // that we check can overlap two of the node's intervals.
     static constexpr std::size_t answers_max = 2 * 2;
 
-    // When a process sent its latest answers.
+    // The times at which a process has recently answered an accuser directly.
     using History = std::deque<TimePoint>;
 
     explicit DirectAnswerChecker(Findings& findings) : findings_(findings) {}
 
-    // `now` is on the sender's own clock.
+    // Call it when `sender` has answered an accuser directly. `now` is on the sender's own clock.
     void on_answer(std::string_view sender, TimePoint now, Duration interval, History& history) {
         while (!history.empty() && now - history.front() >= interval) history.pop_front();
         history.push_back(now);

@@ -1,4 +1,4 @@
-// Findings: the broken rules that the checkers report.
+// Findings: collects the violations of protocol rules that the simulator's checkers report.
 #pragma once
 
 #include <string>

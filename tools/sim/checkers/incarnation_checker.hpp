@@ -1,5 +1,5 @@
-// IncarnationChecker: the incarnation under which a node knows a member never decreases (SWIM
-// section 4.2), unless the name has moved to another address or was forgotten in between.
+// IncarnationChecker: checks that the incarnation under which a node knows a member never decreases
+// (SWIM section 4.2), unless the member has moved to another address or was forgotten in between.
 #pragma once
 
 #include "sim/checkers/findings.hpp"

@@ -1,10 +1,10 @@
-// JoinChecker: what a node says about its joins is consistent and comes in time.
+// JoinChecker: checks that the results of a node's joins are consistent and come in time.
 //
 // - join summary: the count of joined addresses matches the lists. A joined address was tried, and
 //   is not listed as failed. A join fails exactly if it has failures and has joined nothing.
 // - join deadline: a join ends by its deadline.
-// - founding: a node whose seeds may lead to others founds no cluster before `founding_delay` is
-//   over.
+// - founding: a node whose seeds may lead to other nodes does not start a cluster of its own before
+//   `founding_delay` is over.
 #pragma once
 
 #include <algorithm>
@@ -43,13 +43,13 @@ public:
         expect(has_failed == static_cast<bool>(error.code), " reports an error that contradicts the summary");
     }
 
-    // `overdue`: the time from the deadline of a join to its end.
+    // Call it when a join has ended. `overdue` is the time from the join's deadline to its end.
     void on_end(const std::string& node, Duration overdue) {
         if (overdue > Duration::zero()) findings_.add("join deadline", node + " ends a join too late");
     }
 
-    // A node has become ready alone, `age` after its start, although not all of its seeds have led
-    // to itself.
+    // Call it when a node has founded a cluster: it has become ready without any peer, `age` after
+    // its start, although at least one of its seeds did not lead back to the node itself.
     void on_founding(const std::string& node, Duration age, Duration founding_delay) {
         if (age < founding_delay) findings_.add("founding", node + " founds a cluster during its delay");
     }

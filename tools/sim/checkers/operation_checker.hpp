@@ -1,4 +1,5 @@
-// OperationChecker: every started operation finishes exactly once, and no other operation finishes.
+// OperationChecker: checks that every started operation, such as a join or a ping, finishes exactly
+// once, and that no other operation finishes.
 //
 // The operations of a process that crashes need not finish.
 #pragma once
@@ -44,7 +45,7 @@ private:
     }
 
     Findings& findings_;
-    std::map<std::pair<HostId, OpId>, bool> open_;  // true once it has finished
+    std::map<std::pair<HostId, OpId>, bool> open_;  // true once the operation has finished
 };
 
 }  // namespace memberlist::sim

@@ -1,5 +1,6 @@
-// PacketBudgetChecker: no packet exceeds the packet budget, unless it carries a single message. A
-// user message may be larger than the budget, and so may a reply that cannot be split.
+// PacketBudgetChecker: checks that no packet exceeds the configured packet size (the budget),
+// unless it carries a single message. A user message may be larger than the budget, and so may a
+// reply that cannot be split.
 #pragma once
 
 #include <string_view>

@@ -1,5 +1,5 @@
-// PlainTextChecker: a node with a keyring sends nothing in plain text, and nothing that the holder
-// of its keys cannot decrypt.
+// PlainTextChecker: checks that a node with a keyring sends nothing in plain text, and nothing that
+// cannot be decrypted with its own keys.
 #pragma once
 
 #include <string_view>
@@ -19,7 +19,8 @@ public:
         if (!was_opened) findings_.add("plain text", std::string(sender) + " sent a packet in plain text");
     }
 
-    // Each write to a stream is one message: an optional label header, then the type byte ENCRYPT.
+    // Checks that a write to a stream is encrypted. Each write is one message, and must begin with
+    // an optional label header, then the type byte ENCRYPT.
     void on_stream_write(std::string_view sender, BytesView data) {
         constexpr std::uint8_t label_head = 244;
         constexpr std::uint8_t encrypt = 10;

@@ -1,4 +1,4 @@
-// ProbeRateChecker: a node begins one probe per probe interval, as in Go.
+// ProbeRateChecker: checks that a node begins one probe per probe interval, as in Go.
 //
 // If a probe takes longer than the interval, the next one begins as soon as it is over, so two
 // probes may follow each other closely. But no two begin at the same instant, and any three span an
@@ -36,8 +36,9 @@ public:
         }
         history = {now, history.last};
     }
-    // Nothing has disturbed the node for a while, and it knows others. `longest` is how long a
-    // probe may take, and one interval more.
+    // Checks that the node still probes. Call it when nothing has disturbed the node for a while,
+    // and it knows other members. `longest` is the longest time that a probe may take, plus one
+    // interval.
     void on_calm(std::string_view node, TimePoint now, Duration longest, const History& history) {
         if (history.last && now - *history.last <= longest) return;
         findings_.add("probe rate", std::string(node) + " has stopped probing");

@@ -1,5 +1,5 @@
-// ResurrectionChecker: a member that is dead or has left comes back only with a higher incarnation
-// or at another address.
+// ResurrectionChecker: checks that a member that is dead or has left comes back only with a higher
+// incarnation or at another address.
 //
 // A member that was forgotten in between counts as new, since its old incarnation is no longer
 // known.

@@ -1,4 +1,5 @@
-// SelfBeliefChecker: no node sees itself as dead or suspect, or as left unless it has left.
+// SelfBeliefChecker: checks that no node sees itself as dead or suspect, or as left unless it has
+// left.
 #pragma once
 
 #include "sim/checkers/findings.hpp"

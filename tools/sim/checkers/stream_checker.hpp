@@ -1,4 +1,4 @@
-// StreamChecker: every stream that a process dialed or accepted is closed in time.
+// StreamChecker: checks that every stream that a process dialed or accepted is closed in time.
 #pragma once
 
 #include <algorithm>
@@ -14,9 +14,9 @@ class StreamChecker {
 public:
     explicit StreamChecker(Findings& findings) : findings_(findings) {}
 
-    // How long a stream may stay open. It takes three timeouts to dial and to exchange data both
-    // ways. A ping on a stream may take as long as its probe. The margin of an eighth covers slow
-    // clocks.
+    // How long a stream may stay open. Dialing and exchanging data in both directions may take
+    // three stream timeouts. A ping on a stream may take as long as its probe. The margin of an
+    // eighth covers slow clocks.
     static Duration age_max(const endpoint::EndpointConfig& config) {
         const core::SwimConfig& swim = config.swim;
         const Duration longest =
@@ -24,7 +24,7 @@ public:
         return longest + longest / 8;
     }
 
-    // `age` is the time since an open stream was opened.
+    // Reports a stream that has been open for too long. `age` is the time since it was opened.
     void on_open(std::string_view node, Duration age, const endpoint::EndpointConfig& config) {
         if (age <= age_max(config)) return;
         const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(age).count();

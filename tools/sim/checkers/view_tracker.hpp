@@ -1,4 +1,5 @@
-// ViewTracker: compares the member table of one node with its last known contents.
+// ViewTracker: finds the changes in one node's member table, by comparing the table with a copy
+// from the previous call.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,12 @@ struct Known {
     NodeState state = NodeState::dead;
     std::uint32_t incarnation = 0;
     SocketAddress address;
-    TimePoint since{};  ///< When the state last changed, on the observer's clock.
+    TimePoint since{};  ///< When `state` last changed, on the clock of the table's owner.
     friend bool operator==(const Known&, const Known&) = default;
 };
 
-// What one observer knew about one subject before and after a step; absent if not in its table.
+// A change in the record that the node `observer` keeps of the member `subject`. `before` or
+// `after` is absent if the member was not in the observer's table then.
 struct ViewChange {
     std::string_view observer;
     std::string_view subject;
@@ -63,7 +65,7 @@ private:
         std::uint64_t round = 0;
     };
     std::unordered_map<std::string, Entry> entries_;
-    std::vector<std::string> forgotten_;  // reused
+    std::vector<std::string> forgotten_;  // scratch list of update(), kept to reuse its memory
     std::uint64_t round_ = 0;
 };
 

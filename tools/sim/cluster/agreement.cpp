@@ -15,7 +15,8 @@ std::vector<const Host*> members_of(const World& world) {
     return members;
 }
 
-// How the view of `observer` about a running `subject` is wrong; empty if it is right.
+// Describes what is wrong in the record that `observer` keeps of the running node `subject`. Empty
+// if the record is right.
 std::string opinion(const Host& observer, const Host& subject, Agreement wanted) {
     const auto& table = observer.process->members();
     const auto id = table.find(subject.name);
@@ -42,7 +43,7 @@ std::string disagreement(const World& world, Agreement wanted) {
         for (const Host* subject : members) {
             if (auto text = opinion(*observer, *subject, wanted); !text.empty()) return text;
         }
-        // It sees every running member as alive. Check that it sees nobody else as alive.
+        // The observer sees every running member as alive. Check that it sees nobody else as alive.
         const std::size_t live = observer->process->members().live_count();
         if (live != members.size()) {
             return observer->name + " sees " + std::to_string(live) + " live members of " +

@@ -9,7 +9,7 @@ namespace memberlist::sim {
 
 enum class Agreement : std::uint8_t {
     on_members,  // every running member sees exactly the running members as alive
-    on_all       // and their current address, incarnation, versions and metadata
+    on_all       // in addition, it knows their current address, incarnation, versions and metadata
 };
 
 // Describes the first disagreement found; empty if there is none. Nodes that have left are not

@@ -15,7 +15,8 @@ namespace {
 
 std::uint64_t changes_of(const core::NodeContext& state) {
     const core::SwimCounters& counters = state.counters;
-    // Each accepted message increments a counter. A forgotten member changes the size.
+    // The result changes whenever the member table may have changed: each accepted message
+    // increments a counter, and a forgotten member changes the table's size.
     return counters.news() * 1'000'003 + state.members.size() * 2 + (state.is_leaving ? 1 : 0);
 }
 
@@ -34,7 +35,8 @@ std::string_view subject_of(const wire::PacketMessage& message) {
                       message);
 }
 
-// Refutations, and joins where a small cluster has only two transmissions (core::Broadcaster).
+// Whether a node may gossip this alive message twice as often as usual. core::Broadcaster does so
+// for refutations, and for joins in a cluster so small that a message has only two transmissions.
 bool may_repeat(const wire::Alive& alive, const core::SwimConfig& swim) {
     return (alive.incarnation > 1 && swim.repeats_refutations) ||
            (swim.gossips_along_ring && swim.retransmit_mult <= 2);
@@ -102,7 +104,8 @@ bool Auditor::sees_as_dead(HostId host, const SocketAddress& to) const {
     const core::MemberTable& members = world_.process(host).state().members;
     const auto id = members.find(world_.host(receiver).name);
     if (!id || members[*id].state != NodeState::dead || members[*id].address() != to) return false;
-    // A packet of the very step that found it dead may have been sent before that.
+    // If the member was declared dead in this very step, the packet may have been sent before that,
+    // so it does not count.
     return members[*id].state_changed < world_.host(host).clock.show(world_.now());
 }
 
@@ -110,9 +113,10 @@ void Auditor::check_messages(HostId host, const SocketAddress& to) {
     const std::string& name = world_.host(host).name;
     const core::SwimConfig& swim = at(host).config.swim;
     const std::uint32_t limit = core::retransmit_limit(swim.retransmit_mult, names());
-    // Four kinds of messages about members are not gossip: the suspect message that accompanies a
-    // ping to the suspect, a leave that a ping follows, a correction, and a direct answer to an
-    // accuser. The last two are alone in their packets.
+    // Four kinds of messages about members are not gossip, and do not count against the retransmit
+    // limit: a suspect message that accompanies a ping to the suspect, a leave that is sent
+    // together with a ping, a correction (core/rules/corrections.hpp), and a refutation that goes
+    // directly to an accuser. The last two are alone in their packets.
     const bool is_ping_of_suspect = messages_.size() == 2 && messages_.front().front() == 0;
     bool is_gossip = false;
     for (const Bytes& bytes : messages_) {
@@ -155,8 +159,9 @@ void Auditor::check_correction(HostId host, std::string_view subject, const Sock
     ++watched.corrections;
     const Host& sender = world_.host(host);
     const TimePoint now = sender.clock.show(world_.now());
-    // The table cannot tell a verdict: it shows the end of the step, and the packet with the last
-    // nack may also carry gossip that revives the member.
+    // Is this packet the verdict that a member is dead because its port is closed? We decide by the
+    // last NodeLeft event, not by the member table. The table shows the end of the step, and the
+    // packet whose nack caused the verdict may also carry gossip that revives the member.
     const Node& failed = watched.last_failed;
     const bool has_just_died = failed.name == subject && failed.state_changed == now;
     if (watched.config.swim.detect_closed_ports && has_just_died && failed.address != to)
@@ -165,17 +170,19 @@ void Auditor::check_correction(HostId host, std::string_view subject, const Sock
                                watched.corrections_sent);
 }
 
-// The node's counter says that it sent a correction. Content and receiver must match as well.
+// Whether `message` is a correction (core/rules/corrections.hpp) rather than gossip. The node must
+// have counted more corrections than we have seen, and content and receiver must fit as well.
 bool Auditor::is_correction(HostId host, const wire::PacketMessage& message, const SocketAddress& to) {
     const core::NodeContext& state = world_.process(host).state();
     if (messages_.size() != 1 || at(host).corrections >= state.counters.corrections) return false;
     if (std::holds_alternative<wire::Dead>(message)) return true;
-    // The other kinds go only to the member that they are about.
+    // A correction other than a dead message goes only to the member that it is about.
     const auto id = state.members.find(subject_of(message));
     return id && state.members[*id].address() == to;
 }
 
-// The node's counter says that it repeated its leave, and only a ping follows the message.
+// Whether `message` repeats the node's own leave. The node must have counted more such repeats than
+// we have seen, and the rest of the packet must be one ping.
 bool Auditor::is_leave_repeat(HostId host, const wire::PacketMessage& message) {
     const auto* dead = std::get_if<wire::Dead>(&message);
     const bool has_ping = messages_.size() == 2 && messages_.back().front() == 0;
@@ -183,7 +190,8 @@ bool Auditor::is_leave_repeat(HostId host, const wire::PacketMessage& message) {
            at(host).leave_repeats < world_.process(host).state().counters.leave_repeats;
 }
 
-// The node's counter says that it answered an accuser, and the message is about the node itself.
+// Whether `message` is a refutation sent directly to an accuser. The node must have counted more
+// such answers than we have seen, and the message must be about the node itself.
 bool Auditor::is_direct_answer(HostId host, const wire::PacketMessage& message) {
     const auto* alive = std::get_if<wire::Alive>(&message);
     return alive != nullptr && messages_.size() == 1 && alive->node == world_.host(host).name &&
@@ -238,7 +246,8 @@ void Auditor::compare_table(HostId host, Watched& watched) {
         resurrections_.on_change(change);
         self_beliefs_.on_change(change);
         if (!before || !after || before->state != after->state) broadcast_limits_.on_change(name, subject);
-        // When a member is forgotten, so is the time of the last correction about it.
+        // When a node forgets a member, it also forgets when it last sent a correction about that
+        // member, so the rate limit starts anew.
         if (!before || !after) watched.corrections_sent.by_subject.erase(std::string(subject));
     });
 }

@@ -1,4 +1,5 @@
-// Auditor: checks every node of a world against all rules, step by step.
+// Auditor: checks every node of a simulated world against the protocol's rules, after each input
+// that the node handles (a step).
 //
 // Decodes packets with the keys of their senders, tracks every node's member table, and passes what
 // it sees to the checkers (checkers/*.hpp). A table is compared as a whole, but only after a step
@@ -26,13 +27,14 @@
 
 namespace memberlist::sim {
 
-// How often things happened, over all nodes. A run in which nothing happens proves nothing.
+// Counts protocol events over all nodes. The counts show whether a simulation has exercised the
+// protocol at all.
 struct ProtocolCounters {
     std::uint64_t refutations = 0;
     std::uint64_t suspicions = 0;
     std::uint64_t joins = 0;
-    std::uint64_t leaves = 0;    ///< As seen by others.
-    std::uint64_t failures = 0;  ///< As seen by others.
+    std::uint64_t leaves = 0;    ///< Counted once for each node that sees a member leave.
+    std::uint64_t failures = 0;  ///< Counted once for each node that sees a member fail.
     std::uint64_t conflicts = 0;
     std::uint64_t updates = 0;
     std::uint64_t user_messages = 0;
@@ -40,7 +42,7 @@ struct ProtocolCounters {
     std::uint64_t direct_answers = 0;
     std::uint64_t heal_attempts = 0;
     std::uint64_t degraded_probes = 0;
-    std::uint64_t indirect_pings = 0;  ///< Requests for one.
+    std::uint64_t indirect_pings = 0;  ///< Requests to ping a member on another node's behalf.
     std::uint64_t nacks = 0;
     std::uint64_t gossip_to_the_dead = 0;  ///< Gossip packets to members seen as dead.
 
@@ -56,18 +58,20 @@ struct ProtocolCounters {
 
 class Auditor final : public Observer {
 public:
-    // Both must outlive this object.
+    // `world` and `findings` must outlive this object.
     Auditor(World& world, Findings& findings) : world_(world), findings_(findings) {}
 
-    // Nodes may know `count` members that never ran on a host of the world.
+    // Raises the limits that depend on the cluster's size, because nodes may know `count` members
+    // that an attacker has made up.
     void allow_invented_members(std::size_t count) { invented_members_ = count; }
-    // Checks that no stream is too old, that no ping is left, and that every node still probes. To
-    // be called when nothing has disturbed the nodes for 15 probe intervals.
+    // Checks that no stream has been open for too long, that no relayed ping or application's ping
+    // is still in flight, and that every node still probes. Call it when nothing has disturbed the
+    // nodes for 15 probe intervals.
     void check_calm();
     // Shuts every process down in order and checks that no operation or stream is left open.
     void shut_down_all();
 
-    // Includes processes that have ended.
+    // Returns the totals over all processes, including those that have ended.
     ProtocolCounters counters() const;
 
     void on_boot(HostId host, const endpoint::EndpointConfig& config) override;
@@ -81,20 +85,24 @@ private:
         endpoint::EndpointConfig config;
         std::unique_ptr<PacketTap> tap;
         ViewTracker view;
-        std::uint64_t changes = ~std::uint64_t{0};  // changes_of() when its table was last compared
-        std::map<StreamId, TimePoint> streams;      // when they were opened
+        // The value of changes_of() when the node's member table was last compared.
+        std::uint64_t changes = ~std::uint64_t{0};
+        std::map<StreamId, TimePoint> streams;  // when each open stream was opened
         ProbeRateChecker::History probes;
-        ProbeRateChecker::History extra_probes;  // after refusals, at the same rate at most
+        // Probes out of turn, after a port refused a packet. They have the same rate limit as
+        // regular probes.
+        ProbeRateChecker::History extra_probes;
         core::SwimCounters last;
-        std::uint64_t corrections = 0;  // packets recognized as one
+        std::uint64_t corrections = 0;  // packets that we have recognized as corrections
         CorrectionChecker::History corrections_sent;
-        Node last_failed;                  // as announced
-        std::uint64_t leave_repeats = 0;   // packets recognized as one
-        std::uint64_t direct_answers = 0;  // packets recognized as one
+        // The member that this node has most recently announced as failed.
+        Node last_failed;
+        std::uint64_t leave_repeats = 0;   // packets that we have recognized as a repeated leave
+        std::uint64_t direct_answers = 0;  // packets recognized as direct answers to accusers
         DirectAnswerChecker::History answers_sent;
     };
 
-    // Names that were ever used.
+    // How many different member names the nodes can know.
     std::size_t names() const { return world_.host_count() + invented_members_; }
     Watched& at(HostId host) { return watched_[static_cast<std::size_t>(host)]; }
     void check_packet(HostId host, BytesView datagram, const SocketAddress& to);
@@ -111,8 +119,8 @@ private:
     World& world_;
     Findings& findings_;
     std::size_t invented_members_ = 0;
-    std::vector<Watched> watched_;  // by host
-    std::vector<Bytes> messages_;   // of one packet, reused
+    std::vector<Watched> watched_;  // indexed by HostId
+    std::vector<Bytes> messages_;   // the messages of the packet being checked
     ProtocolCounters counters_;
     IncarnationChecker incarnations_{findings_};
     ResurrectionChecker resurrections_{findings_};

@@ -87,8 +87,8 @@ void Cluster::boot(HostId host, const Customize& customize) {
     config.local.address = world_.host(host).address;
     core::Questions questions;
     if (customize) customize(config, questions);
-    // Not drawn from the generator of the world, so that other events do not change a node's
-    // choices.
+    // The node's random seed is not drawn from the World's generator, so that unrelated events do
+    // not change the node's random choices.
     Rng seeds(seed_ + ++last_boot_ * 0x9e3779b97f4a7c15ULL);
     if (hashes_logs_and_readiness_) config.first_wait_until_ready = OpId{++last_operation_};
     world_.boot(host, std::move(config), questions, seeds.next(),

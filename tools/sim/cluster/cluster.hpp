@@ -1,4 +1,4 @@
-// Cluster: a simulated cluster, with the vocabulary to describe an outage in a test.
+// Cluster: simulates a cluster of named nodes, and lets a test describe an outage in a few calls.
 //
 //   Cluster cluster{Nodes{5}, Seed{42}};
 //   cluster.run_until(full_mesh(), within(10s));
@@ -27,8 +27,8 @@
 
 namespace memberlist::sim {
 
-// A cluster of a thousand nodes reports a million joins. counts_only saves the memory of storing
-// them.
+// Whether an EventLog stores events or only counts them. A cluster of a thousand nodes reports a
+// million joins, so `counts_only` saves much memory.
 enum class Recording : std::uint8_t { on, counts_only };
 
 // The events that one node has reported to its application.
@@ -43,7 +43,7 @@ public:
     std::size_t count() const {
         return counts_[Event(T{}).index()];
     }
-    // Events about the node `name`. Requires Recording::on.
+    // Counts the events of type T about the node `name`. Requires Recording::on.
     template <class T>
     std::size_t count(std::string_view name) const {
         const auto found = all<T>();
@@ -101,7 +101,7 @@ public:
 
     explicit Cluster(Seed seed = {}, Recording recording = Recording::on);
     explicit Cluster(std::uint64_t seed) : Cluster(Seed{seed}) {}
-    // Starts that many nodes, "n0" and so on, which all join the first.
+    // Starts `nodes.count` nodes, named "n0" and so on, which all join the first.
     Cluster(Nodes nodes, Seed seed, const Customize& customize = {}, Recording recording = Recording::on);
 
     ~Cluster() override;
@@ -110,12 +110,12 @@ public:
     // must outlive the cluster. Must be called before any node starts.
     Auditor& audit(Findings& findings);
 
-    // Adds to the world's hash the log lines of the nodes that start from now on, and the time at
-    // which each of them becomes ready. Takes the place of set_telemetry().
+    // For nodes that start from now on, mixes their log lines, and the time at which each becomes
+    // ready, into World::effects_hash(). Overrides set_telemetry().
     void hash_logs_and_readiness() { hashes_logs_and_readiness_ = true; }
 
     // --- nodes ---
-    // The telemetry of nodes that start from now on.
+    // Sets the logger and metrics of the nodes that start from now on.
     void set_telemetry(Telemetry telemetry) { telemetry_ = std::move(telemetry); }
     // Starts a node at the next free address, beginning with 10.0.0.1:7946.
     void start(const std::string& name, const Customize& customize = {});
@@ -124,7 +124,7 @@ public:
     void start_at(const std::string& name, const SocketAddress& address, const Customize& customize = {});
     // Adds a machine on which nothing runs. It refuses dials; dials to an unused address hang.
     void add_idle_machine(const SocketAddress& address);
-    // Adds the machine of a node that restart() starts later.
+    // Adds a machine without starting a process on it. restart() starts the node later.
     void add_machine(const std::string& name, const SocketAddress& address);
     // Starts a killed node again, with the same name and address but an empty memory.
     void restart(const std::string& name, const Customize& customize = {});
@@ -137,13 +137,13 @@ public:
     void pause(const std::string& name) { world_.pause(id(name)); }
     void resume(const std::string& name) { world_.resume(id(name)); }
     void pause(const std::string& name, For time);
-    // Makes its clock run `ppm` millionths faster, or slower if negative.
+    // Makes the node's clock run `ppm` millionths faster, or slower if negative.
     void set_skew(const std::string& name, std::int64_t ppm) { world_.set_skew(id(name), ppm); }
 
     // --- what applications want ---
     OpId begin(const std::string& name, endpoint::Operation operation);
-    // Begins a Join. Seeds are names of nodes, or seeds as an application writes them; host names
-    // are those of the name server.
+    // Makes the node `name` begin a join. Each seed is the name of another node, or an address or
+    // host name as an application would write it. Host names must have been added with set_host().
     OpId join(const std::string& name, const std::vector<std::string>& seeds, Duration timeout = 0s);
     // Adds a record to the virtual name server, which answers after `delay`. Other names do not
     // resolve.
@@ -172,7 +172,8 @@ public:
     void block_link(const std::string& from, const std::string& to, bool block) {
         network().block_link(id(from), id(to), block);
     }
-    // Nodes on different sides cannot reach each other. All start on side 0.
+    // Puts a node on one side of a network partition. Nodes on different sides cannot reach each
+    // other. All nodes start on side 0.
     void put_on_side(const std::string& name, int side) { network().put_on_side(id(name), side); }
     // Separates these nodes from all others.
     void partition(const std::vector<std::string>& names);
@@ -185,7 +186,7 @@ public:
     // --- time ---
     TimePoint now() const { return world_.now(); }
     void run_for(Duration duration);
-    // Throws NotReached.
+    // Runs until `condition` holds. Throws NotReached if it does not hold within `time`.
     void run_until(const Condition& condition, Within time);
     // Runs until `done` returns true. Returns false if it did not within `limit`.
     bool run_until(const std::function<bool()>& done, Duration limit);
@@ -196,7 +197,7 @@ public:
     bool runs(const std::string& name) const { return world_.host(id(name)).is_running(); }
     // Names of the running nodes, in the order of their first start.
     std::vector<std::string> running() const;
-    // The state in which `name` sees `other`; dead if it does not know it.
+    // The state in which the node `name` sees `other`; dead if `other` is not in its member table.
     NodeState sees(const std::string& name, const std::string& other) const;
     bool knows(const std::string& name, const std::string& other) const;
     std::size_t live_count(const std::string& name) const { return state(name).members.live_count(); }
@@ -212,7 +213,8 @@ public:
         return events(name).all<T>();
     }
     const core::NodeContext& state(const std::string& name) const { return world_.process(id(name)).state(); }
-    // As an application names the node that it pings or sends to.
+    // Returns a Node with just this node's name and address, as an application would pass it to a
+    // ping or a send.
     Node node(const std::string& name) const;
     SocketAddress address(const std::string& name) const { return world_.host(id(name)).address; }
     std::size_t datagrams() const { return world_.network().counters().packets; }
@@ -246,7 +248,7 @@ private:
     World world_;
     std::unique_ptr<Auditor> auditor_;  // null unless audit() was called
     std::unordered_map<std::string, HostId> by_name_;
-    std::vector<std::unique_ptr<Record>> records_;  // by host
+    std::vector<std::unique_ptr<Record>> records_;  // indexed by HostId
     std::uint64_t last_operation_ = 0;
     std::uint64_t last_address_ = 0;
     std::uint64_t last_boot_ = 0;

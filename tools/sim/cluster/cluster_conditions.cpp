@@ -1,4 +1,4 @@
-// The conditions that a cluster can be run until.
+// Implements the conditions that Cluster::run_until() can wait for.
 #include <string_view>
 #include <unordered_map>
 
@@ -22,8 +22,9 @@ Condition full_mesh() {
                        std::to_string(running.size());
             }
         }
-        // Each node sees as many alive as there are, so it remains to check that all of these run.
-        // Reading its table from end to end takes far less time than a search for every name.
+        // Each node sees as many live members as there are running nodes, so it remains to check
+        // that each of those members really runs. Reading a node's table from end to end takes far
+        // less time than a search for every name.
         std::unordered_map<std::string_view, const Host*> by_name;
         for (const Host* host : running) by_name.emplace(host->name, host);
         for (const Host* host : running) {

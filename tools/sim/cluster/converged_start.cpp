@@ -9,7 +9,7 @@ namespace {
 
 HostId host_at(std::size_t index) { return HostId{static_cast<std::uint32_t>(index)}; }
 
-// A push/pull that lists all nodes as they have announced themselves.
+// Encodes a push/pull message that lists all nodes, each as it describes itself.
 Bytes table_of(const World& world) {
     Bytes message;
     wire::encode_push_pull_header(false, world.host_count(), 0, message);
@@ -18,15 +18,17 @@ Bytes table_of(const World& world) {
     return message;
 }
 
-// The node merges the table as that of a peer which hangs up at once. Its answer and its gossip are
-// dropped.
+// Makes the node on host `id` merge `table`, as if `peer` had sent it in a push/pull and hung up at
+// once. The node's answer and its gossip are dropped.
 void merge_table(World& world, HostId id, const SocketAddress& peer, BytesView table) {
     world.step(id, [&](endpoint::Endpoint& node, TimePoint now, endpoint::Actions& out) {
         const auto stream = node.on_stream_accepted(now, peer, out);
         node.on_stream_data(now, stream.value(), table, out);
         node.on_stream_closed(now, *stream, Errc::stream_closed, out);
         while (node.members().size() < world.host_count()) {
-            node.drop_gossip();  // in every step, because a long queue costs more than the merge
+            // Drop the gossip in every step, because a long gossip queue costs more time than the
+            // merge.
+            node.drop_gossip();
             out.clear();
             node.on_deadline(now, out);
         }

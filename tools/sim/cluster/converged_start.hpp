@@ -7,12 +7,12 @@
 
 namespace memberlist::sim {
 
-// While one exists, the nodes that list a member share the memory that describes it. Make it before
-// the cluster. At most one per thread.
+// While an object of this type exists, all nodes that list a member share one copy of its name,
+// address and metadata. Create the object before the cluster, and at most one per thread.
 using SharedDescriptions = core::DescriptionPool;
 
-// The cluster must be empty. Calls start_many(), then lets each node merge the table of the whole
-// cluster.
+// Starts `nodes` nodes in `cluster`, which must be empty, and lets each of them merge a member list
+// of the whole cluster.
 void start_converged(Cluster& cluster, std::size_t nodes, const Cluster::Customize& customize = {});
 
 }  // namespace memberlist::sim

@@ -1,4 +1,5 @@
-// SimDelegate: an application that provides metadata, broadcasts and local state.
+// SimDelegate: plays the application of a simulated node, and provides metadata, broadcasts and
+// local state.
 #pragma once
 
 #include <string>
@@ -12,7 +13,7 @@ class SimDelegate final : public Delegate {
 public:
     explicit SimDelegate(std::size_t meta_bytes) : meta_(meta_bytes, 'm') {}
 
-    // Changes the metadata. Nodes pick it up at their next announcement.
+    // Changes the metadata. The node picks up the change when it next announces itself.
     void change_meta(std::uint64_t value) { set_meta(to_bytes(std::to_string(value))); }
     void set_meta(Bytes meta) { meta_ = std::move(meta); }
     // Queues a user message to be gossiped `times_sent` times.

@@ -57,8 +57,9 @@ private:
     void count(HostId host, const Event& event) {
         const Host& observer = world_.host(host);
         if (const auto* suspected = std::get_if<NodeSuspected>(&event)) {
-            // The accuser's name cannot tell us this: Go also names itself as the accuser of
-            // suspects from a push/pull.
+            // Count a suspicion only if this node's own probe has just failed. The accuser's name
+            // does not show that: as in Go, a node also names itself as the accuser of suspects
+            // that it learns of in a push/pull.
             const bool has_probed = probes_failed(host) > probes_failed_[static_cast<std::size_t>(host)];
             if (has_probed && is_healthy(suspected->node)) ++figures_.suspicions;
         } else if (const auto* left = std::get_if<NodeLeft>(&event)) {
@@ -73,12 +74,14 @@ private:
         const HostId id = world_.find(node.address);
         return static_cast<std::size_t>(id) >= ill_ && world_.host(id).is_running();
     }
-    // Only go_config() turns this extension off; the partial kinds of clusters keep it.
+    // Whether the host's node is configured to behave like Go. Only go_config() turns
+    // `verifies_new_members` off; all other configurations in this experiment keep it on.
     static bool is_go(const Host& host) { return !host.process->state().config.verifies_new_members; }
 
     const World& world_;
     std::size_t ill_;
-    std::vector<std::uint64_t> probes_failed_;  // by host, after its last step
+    // Each host's count of failed probes after its previous step.
+    std::vector<std::uint64_t> probes_failed_;
     std::set<std::pair<std::string, std::uint32_t>> verdicts_;
     std::uint64_t bytes_ = 0;
     FalseDeathFigures figures_;
@@ -97,7 +100,7 @@ bool lists(const World& world, HostId observer, const std::string& name) {
     return id && !members[*id].is_gone();
 }
 
-// The last nodes crash: one, or a sixteenth of a large cluster.
+// Crashes the nodes with the highest numbers: one node, or a sixteenth of a large cluster.
 std::vector<Crash> crash_some(Cluster& cluster, std::size_t nodes) {
     const std::size_t running = nodes - std::max<std::size_t>(1, nodes / 16);
     std::vector<Crash> crashes;
@@ -141,7 +144,7 @@ void time_detections(Cluster& cluster, std::vector<Crash> crashes, FalseDeathFig
     figures.looks = looks_in(cluster.world()) - looks_before;
 }
 
-// UDP packets and TCP segments are lost alike.
+// Returns `link` with a loss of `percent`, for UDP packets and TCP segments alike.
 LinkProfile with_loss(LinkProfile link, std::uint32_t percent) {
     link.loss_ppm = link.piece_loss_ppm = link.dial_loss_ppm = percent * 10'000;
     return link;
@@ -173,7 +176,8 @@ void pause_again_and_again(Cluster& cluster, std::size_t nodes) {
     cluster.at(cluster.now() + 10s, [&cluster, nodes] { pause_again_and_again(cluster, nodes); });
 }
 
-// Long enough that a node uses up its gossip about the members that it suspects meanwhile.
+// Cuts an eighth of the nodes off for 4 s in every 20 s. That is long enough for such a node to use
+// up all transmissions of its gossip about the members that it suspects meanwhile.
 void cut_off_again_and_again(Cluster& cluster, std::size_t nodes) {
     const auto cut_off = [&cluster, nodes](bool is_cut_off) {
         for (std::size_t i = 0; i < an_eighth(nodes); ++i)
@@ -248,7 +252,8 @@ void FalseDeathFigures::add(const FalseDeathFigures& other) {
 FalseDeathFigures count_false_deaths(const ClusterKind& kind, const Disturbance& disturbance,
                                      std::size_t nodes, std::uint64_t seed) {
     Cluster cluster{Seed{seed}, Recording::counts_only};
-    std::uint64_t turn = seed;  // so that a node of either kind crashes, depending on the seed
+    // Go and C++ nodes alternate. Starting from the seed varies which kind the crashing node is.
+    std::uint64_t turn = seed;
     start_converged(cluster, nodes, [&](endpoint::EndpointConfig& config, core::Questions&) {
         config.swim = kind.is_half_go && ++turn % 2 == 0 ? go_config() : kind.swim;
     });

@@ -1,5 +1,5 @@
-// False deaths: how often living members are declared dead in a disturbed cluster, and how soon
-// crashed ones are.
+// Measures how often living members are declared dead in a disturbed cluster, and how soon crashed
+// members are detected.
 //
 // A run has three parts: 20 quiet seconds, a disturbed minute in which nobody crashes, and then the
 // crash of a few nodes while the disturbance goes on. Equal seeds give equal runs.
@@ -12,13 +12,14 @@
 
 namespace memberlist::sim {
 
-// What can be wrong with a cluster in which no node has crashed.
+// A problem, such as packet loss or pauses, that affects a cluster in which no node has crashed.
 struct Disturbance {
     const char* name = "";
     const char* description = "";
-    // Begins it in a cluster of `nodes` nodes that are named "n0" and so on. It does not end.
+    // Starts the disturbance in a cluster of `nodes` nodes, named "n0" and so on. It never ends.
     void (*begin)(Cluster& cluster, std::size_t nodes) = nullptr;
-    // How many nodes it makes ill, beginning with "n0".
+    // How many nodes, beginning with "n0", the disturbance itself impairs. Declaring one of these
+    // dead does not count as a false death.
     std::size_t (*ill)(std::size_t nodes) = nullptr;
 };
 
@@ -27,13 +28,15 @@ std::span<const Disturbance> disturbances();
 struct ClusterKind {
     const char* name = "";
     core::SwimConfig swim;
-    /// Every other node behaves like Go.
+    /// If set, every second node behaves like Go's memberlist instead of using `swim`.
     bool is_half_go = false;
 };
 
-// Go, this library, and half of each.
+// Returns three kinds of clusters: nodes that behave like Go's memberlist, nodes with this
+// library's defaults, and half of each.
 std::vector<ClusterKind> main_cluster_kinds();
-// This library with each measure against false deaths by itself, and with each option.
+// Returns variants of this library in which single measures against false deaths are turned on or
+// off, to show what each contributes.
 std::vector<ClusterKind> partial_cluster_kinds();
 
 struct FalseDeathFigures {
@@ -41,15 +44,18 @@ struct FalseDeathFigures {
     std::uint64_t suspicions = 0;
     /// How often a node declared a healthy member dead, on its own or because another node said so.
     std::uint64_t deaths = 0;
-    std::uint64_t deaths_among_go = 0;  ///< Those in which both nodes behave like Go.
-    /// The deaths, counted once for each member and incarnation.
+    /// The part of `deaths` in which both the declaring node and the member behave like Go.
+    std::uint64_t deaths_among_go = 0;
+    /// Like `deaths`, but counted only once for each member and incarnation.
     std::uint64_t verdicts = 0;
-    /// Looks at suspects by all nodes, from the crashes until all are detected.
+    /// How many push/pulls all nodes made to fetch a suspect's own record, from the crashes until
+    /// all of them were detected.
     std::uint64_t looks = 0;
     /// What a node sends per second of the disturbed minute, in packets and streams, without
     /// headers of UDP, TCP and IP. Summed over runs.
     double bytes = 0;
-    /// For each crash, the seconds until a node declared it, and until all had.
+    /// For each crash, the seconds until the first node declared the member dead, and until all
+    /// nodes had.
     std::vector<double> first_detections;
     std::vector<double> full_detections;
 

@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t seeds = 16;
 constexpr std::size_t seeds_per_node = 3;
 
-// Cluster assigns addresses in this order.
+// The address that Cluster will assign to the node with this number.
 SocketAddress assigned_address(std::size_t number) {
     const std::array<std::uint8_t, 4> octets{10, static_cast<std::uint8_t>((number + 1) >> 16),
                                              static_cast<std::uint8_t>((number + 1) >> 8),
@@ -18,9 +18,10 @@ SocketAddress assigned_address(std::size_t number) {
     return {.ip = *IpAddress::from_bytes(octets), .port = 7946, .scope_id = 0};
 }
 
-// Describes the nodes as they will announce themselves. All tables will refer to these
-// descriptions, which lie close together in memory. If each node made its own as it starts, they
-// would be spread over as many pages as there are nodes, and reading a table would take longer.
+// Creates every node's core::Description (name, address and versions) in advance. All member tables
+// will share these descriptions, which then lie close together in memory. If each node made its own
+// as it starts, they would be spread over as many pages as there are nodes, and reading a table
+// would take longer.
 void describe(std::size_t nodes) {
     const ProtocolVersions versions = endpoint::EndpointConfig().local.versions;
     for (std::size_t i = 0; i < nodes; ++i) {
@@ -46,9 +47,9 @@ LargeCluster::LargeCluster(std::function<void()> on_second, Settings settings)
     cluster_.world().add_observer(*this);
 }
 
-// --- how it begins -------------------------------------------------------------------------------
+// --- starting the cluster ------------------------------------------------------------------------
 
-// As the public Config has it.
+// Gives each node a keyring, seeds, and the public Config's default `seed_rejoin_interval`.
 Cluster::Customize LargeCluster::configuration() {
     return [this](endpoint::EndpointConfig& config, core::Questions&) {
         config.frame.keyring = keyrings_[config.local.name] = std::make_shared<Keyring>();
@@ -71,7 +72,7 @@ void LargeCluster::start_from_nothing(std::size_t nodes) {
     cluster_.start_many(nodes, configuration());
 }
 
-// --- what happens to it --------------------------------------------------------------------------
+// --- disturbing and running the cluster ----------------------------------------------------------
 
 void LargeCluster::restart(const std::vector<std::string>& names) {
     for (const std::string& name : names) cluster_.kill(name);
@@ -112,7 +113,7 @@ std::vector<std::string> LargeCluster::some(std::size_t count) const {
     return names;
 }
 
-// --- what came of it -----------------------------------------------------------------------------
+// --- results -------------------------------------------------------------------------------------
 
 std::size_t LargeCluster::running() const {
     std::size_t sum = 0;
@@ -149,7 +150,8 @@ void LargeCluster::on_action(HostId, const endpoint::Action& action, BytesView d
     }
 }
 
-// Under the same name: another node may live at the address of a dead one.
+// Compares the name as well as the address, because a new node may have taken a dead node's
+// address.
 bool LargeCluster::is_running(const Node& node) const {
     const HostId id = cluster_.world().find(node.address);
     if (id == no_host) return false;

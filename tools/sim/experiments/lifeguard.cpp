@@ -6,14 +6,15 @@ namespace memberlist::sim::papers {
 
 namespace {
 
-// All agents of the paper ran on one machine.
+// In the Lifeguard paper, all agents ran on one machine, so packets take only loopback time.
 constexpr Duration loopback_delay = 100us;
 
 HostId slow_host(std::size_t number) { return HostId{static_cast<std::uint32_t>(number)}; }
 
 constexpr Duration quiet_time = 15s;
 constexpr Duration interval_time = 120s;
-// Time for the news of a failure that was noticed during the anomaly to spread.
+// How long the experiment goes on after the slow period (the "anomaly"), so that gossip can spread
+// a failure that was noticed during it.
 constexpr Duration spreading_time = 5s;
 
 }  // namespace

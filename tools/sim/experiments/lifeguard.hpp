@@ -1,4 +1,4 @@
-// The two experiments of Lifeguard's paper (section V-D).
+// Repeats the two experiments of the Lifeguard paper (section V-D) in the simulator.
 #pragma once
 
 #include <cstdint>
@@ -12,21 +12,22 @@ namespace memberlist::sim::papers {
 
 inline constexpr std::size_t lifeguard_nodes = 128;
 
-// When members are slow. All slow members are slow at the same times.
+// Describes the periods in which some members are slow, which the Lifeguard paper calls anomalies.
+// All slow members are slow at the same times.
 struct Anomalies {
     std::size_t members = 1;    ///< How many are slow; C in the paper.
-    Duration length = 8192ms;   ///< D.
-    Duration gap = 64ms;        ///< I.
+    Duration length = 8192ms;   ///< How long an anomaly lasts; D in the paper.
+    Duration gap = 64ms;        ///< The time between two anomalies; I in the paper.
     Duration read_time = 30us;  ///< Time a slow member needs per packet between anomalies.
 };
 
 // The test bed of Lifeguard's paper (section V-D), a cluster in which some members are slow at
 // times.
 //
-// While they are slow, their sends and receives block. In Go's memberlist, one goroutine sends all
-// probes, so it stands still from its first probe until the end of the anomaly. Then it is too late
-// for an answer, and the slow member suspects a healthy one. Its suspicions expire even during the
-// anomaly.
+// While members are slow (an "anomaly"), their sends and receives block. In Go's memberlist, one
+// goroutine sends all probes, so that goroutine stands still from its first probe until the anomaly
+// ends. By then the probe has timed out, and the slow member suspects a healthy one. The slow
+// member's suspicions expire even during the anomaly.
 //
 // Here, the packets of a slow member wait, and the process is paused once it wants to send a probe.
 // When the anomaly ends, its packets leave, its timers run, and then it reads what has arrived.
@@ -42,7 +43,7 @@ public:
     // All members know each other from the start. The first hosts are the slow ones.
     SlowCluster(const ProtocolVariant& variant, const Anomalies& anomalies, std::uint64_t seed);
 
-    // One anomaly, from its beginning to its end.
+    // Makes the slow members slow, runs for the length of one anomaly, and lets them recover.
     void run_anomaly();
     void run_for(Duration duration) { cluster_.run_for(duration); }
 
@@ -67,24 +68,26 @@ private:
 };
 
 struct IntervalResult {
-    std::uint64_t false_positives = 0;             ///< Failures of healthy members, seen anywhere.
-    std::uint64_t false_positives_at_healthy = 0;  ///< Those seen by healthy members.
+    /// How often any member declared a healthy member failed.
+    std::uint64_t false_positives = 0;
+    /// The false positives that were declared by healthy members.
+    std::uint64_t false_positives_at_healthy = 0;
     std::uint64_t packets = 0;
     std::uint64_t bytes = 0;
 };
 
-// The "Interval" experiment: anomalies follow each other for two minutes. Measures false positives
-// and load.
+// The paper's "Interval" experiment: some members are slow again and again for two minutes.
+// Measures false positives and network load.
 IntervalResult run_interval(const ProtocolVariant& variant, const Anomalies& anomalies, std::uint64_t seed);
 
 // When the failure of one slow member was seen, counted from the beginning of the anomaly.
 struct Detection {
-    std::optional<Duration> first;  ///< By the first healthy member.
-    std::optional<Duration> full;   ///< By all healthy members.
+    std::optional<Duration> first;  ///< When the first healthy member saw the failure.
+    std::optional<Duration> full;   ///< When all healthy members had seen the failure.
 };
 
-// The "Threshold" experiment: a single anomaly. Measures the time until it is detected. Returns one
-// result per slow member.
+// The paper's "Threshold" experiment: some members are slow once. Measures the time until the
+// others declare them failed. Returns one result per slow member.
 std::vector<Detection> run_threshold(const ProtocolVariant& variant, const Anomalies& anomalies,
                                      std::uint64_t seed);
 

@@ -9,7 +9,8 @@ namespace memberlist::sim::papers {
 
 namespace {
 
-// By then the last message about a leave has been sent as often as it may.
+// How long each leave is observed. By then, every node has used up its transmissions of the leave
+// message.
 constexpr Duration time_per_leave = 10s;
 
 class LeaveLog final : public Observer {

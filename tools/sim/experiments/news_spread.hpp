@@ -1,4 +1,5 @@
-// How gossip spreads one piece of news in a large cluster, compared with the model on Serf's site.
+// Measures how fast gossip spreads one message, a leave, in a large cluster, for comparison with
+// the convergence model on Serf's website.
 #pragma once
 
 #include <cstdint>
@@ -9,10 +10,10 @@
 
 namespace memberlist::sim::papers {
 
-// When members heard of a leave, counted from its beginning.
+// How long the other members took to hear of a leave, counted from the start of the leave.
 struct NewsSpread {
-    std::optional<Duration> half;        ///< Half of the members.
-    std::optional<Duration> almost_all;  ///< 99.99 % of them.
+    std::optional<Duration> half;        ///< Until half of the members had heard.
+    std::optional<Duration> almost_all;  ///< Until 99.99 % of the members had heard.
     std::size_t missing = 0;             ///< Members that gossip has not reached.
 };
 

@@ -1,4 +1,5 @@
-// ProtocolVariant: the protocol as a paper ran it, expressed as changes to a node's configuration.
+// ProtocolVariant: changes a node's configuration so that it runs the protocol as the Lifeguard
+// paper did.
 #pragma once
 
 #include <cstdint>
@@ -7,15 +8,16 @@
 
 namespace memberlist::sim::papers {
 
-// Whose rules apply where they differ.
+// Which version of the protocol to follow where the paper, Go and this library differ.
 enum class Rules : std::uint8_t {
     paper,  ///< Lifeguard's paper.
     go,     ///< Go's memberlist.
     ours,   ///< Go's, with the extensions of this library.
 };
 
-// Lifeguard's parts (section IV). Without any of them, it is what the paper calls SWIM: memberlist
-// with a fixed suspicion timeout, stream pings, push/pulls and gossip between the probes.
+// Selects which of Lifeguard's three parts are on (section IV of its paper). With all of them off,
+// the protocol is what that paper calls SWIM: memberlist with a fixed suspicion timeout, stream
+// pings, push/pulls and gossip between the probes.
 struct ProtocolVariant {
     Rules rules = Rules::paper;
     bool lha_probe = true;

@@ -13,15 +13,16 @@ namespace memberlist::sim::scale {
 
 namespace {
 
-// A run goes on for this many times its bound, to see how long the cluster really takes.
+// An experiment waits up to this many times its limit (Run::bound) for the cluster to settle, to
+// show how long the cluster really takes.
 constexpr int patience = 5;
 
-// This part of the nodes, but at least one.
+// Returns the cluster's size divided by `divisor`, but at least one.
 std::size_t part(const LargeCluster& cluster, std::size_t divisor) {
     return std::max<std::size_t>(1, cluster.size() / divisor);
 }
 
-// Long enough for one push/pull of each node.
+// Leaves the cluster undisturbed for long enough that each node makes one push/pull.
 void stay_quiet(LargeCluster& cluster) {
     cluster.run_for(core::SwimConfig{}.push_pull_interval * core::push_pull_scale(cluster.size()));
 }
@@ -49,8 +50,8 @@ void split_for(LargeCluster& cluster, Duration duration) {
     cluster.cluster().heal();
 }
 void split(LargeCluster& cluster) { split_for(cluster, 1min); }
-// Afterwards, nodes look only for those lost members that have answered them before. So they first
-// get a minute to probe each other.
+// After a long partition, a node redials only those lost members that have answered it before. So
+// the nodes first get a minute to probe each other.
 void split_for_long(LargeCluster& cluster) {
     cluster.run_for(1min);
     split_for(cluster, 10min);
@@ -83,7 +84,7 @@ void restart_in_a_loop(LargeCluster& cluster) {
     }
 }
 
-// Sends accusations of these members by `accuser` to one node.
+// Sends the node `listener` one packet in which `accuser` suspects each member in `accused`.
 void accuse(Cluster& cluster, const std::string& accuser, std::span<const std::string> accused,
             const std::string& listener) {
     const core::MemberTable& members = cluster.state(accuser).members;
@@ -101,8 +102,8 @@ void accuse(Cluster& cluster, const std::string& accuser, std::span<const std::s
 
 constexpr int accuser_rounds = 6;
 
-// For a minute, the last node accuses every other member once in ten seconds, each time to another
-// node.
+// For a minute, the last node accuses every other member once in ten seconds. Each packet of
+// accusations goes to a different node.
 void accuse_everybody(LargeCluster& cluster) {
     constexpr std::size_t per_packet = 20;
     const std::string accuser = LargeCluster::name(cluster.size() - 1);
@@ -118,8 +119,8 @@ void accuse_everybody(LargeCluster& cluster) {
     }
 }
 
-// An operator changes the rings one after the other, and finishes each step everywhere before the
-// next.
+// Applies `change` to each node's keyring in turn, over 20 seconds. Like an operator, the caller
+// finishes one step of a key rotation everywhere before it begins the next.
 template <class Change>
 void change_rings(LargeCluster& cluster, Change change) {
     const Duration between = Duration(20s) / cluster.keyrings().size();
@@ -146,9 +147,9 @@ void rotate_keys(LargeCluster& cluster) {
 std::uint64_t any(std::size_t) { return any_number; }
 std::uint64_t none(std::size_t) { return 0; }
 
-// Each node passes a refutation on L times (retransmit_limit), to random nodes, so that gossip
-// misses any one node with a chance of e^-L. If a push/pull does not tell that node in time, it
-// declares the accused dead.
+// Estimates how many false deaths accuse_everybody() may cause. Each node passes a refutation on L
+// times (retransmit_limit), to random nodes, so that gossip misses any one node with a chance of
+// e^-L. If a push/pull does not tell that node in time, it declares the accused member dead.
 std::uint64_t unheard_refutations(std::size_t nodes) {
     const auto all = static_cast<double>(nodes);
     const std::uint32_t times_sent = core::retransmit_limit(core::SwimConfig{}.retransmit_mult, nodes);

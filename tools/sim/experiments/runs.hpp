@@ -1,5 +1,5 @@
-// The runs of docs/internals/benchmarks.md: each disturbs a large cluster, then waits until it has
-// settled.
+// Defines the experiments ("runs") on large clusters that docs/internals/benchmarks.md reports.
+// Each disturbs a cluster, then waits until all nodes agree on the members again.
 #pragma once
 
 #include <limits>
@@ -12,12 +12,13 @@
 
 namespace memberlist::sim::scale {
 
-// No limit: in a partition, nodes must take running members for dead.
+// A result of Run::false_deaths_max that means "no limit". In a partition, for example, nodes
+// cannot avoid declaring running members dead.
 inline constexpr std::uint64_t any_number = std::numeric_limits<std::uint64_t>::max();
 
 struct Run {
     const char* name;
-    const char* what;  ///< What happens, as a clause for tables.
+    const char* what;  ///< A short description of the disturbance, for printed results.
     /// How long the cluster may take to settle once nothing disturbs it any more.
     Duration bound;
     /// How often nodes may declare a running member dead, in a cluster of `nodes`.
@@ -28,18 +29,22 @@ struct Run {
 };
 
 std::span<const Run> all_runs();
-// Null if there is no such run.
+// Returns the experiment with this name, or null if there is none.
 const Run* find_run(std::string_view name);
 
 struct Outcome {
-    Duration disturbed{};             ///< How long the cluster was disturbed.
-    std::optional<Duration> settled;  ///< How long it took to settle after that; absent: too long.
-    std::uint64_t false_deaths = 0;   ///< How often a node declared a running member dead.
-    std::uint64_t bytes = 0;          ///< What all nodes sent.
-    bool is_met = false;              ///< The run has kept its bound.
+    Duration disturbed{};  ///< How long the cluster was disturbed.
+    /// How long the cluster took to settle after the disturbance; absent if it did not settle
+    /// before we gave up.
+    std::optional<Duration> settled;
+    std::uint64_t false_deaths = 0;  ///< How often a node declared a running member dead.
+    std::uint64_t bytes = 0;         ///< The bytes that all nodes sent.
+    /// Whether the cluster settled within Run::bound, without too many false deaths.
+    bool is_met = false;
 };
 
-// Calls `on_calm` when nothing disturbs the cluster any more, before it compares all tables.
+// Disturbs `cluster` as `run` says, and waits until it has settled. Calls `on_calm` when the
+// disturbance has ended, before the nodes' member tables are compared.
 Outcome carry_out(const Run& run, LargeCluster& cluster, FunctionRef<void()> on_calm);
 
 }  // namespace memberlist::sim::scale

@@ -34,7 +34,8 @@ SocketAddress address_of(std::size_t member) {
     return {.ip = *IpAddress::from_bytes(octets), .port = 7946, .scope_id = 0};
 }
 
-// Frames messages as a node with the default configuration does.
+// Measures how many bytes messages take on the wire, by encoding them as a node with the default
+// configuration does.
 class SampleNode {
 public:
     std::size_t ping_bytes(std::size_t nodes) {
@@ -67,7 +68,7 @@ public:
     }
 
 private:
-    // Ping numbers are random.
+    // Real sequence numbers of pings are random, so the sample uses a large one.
     static constexpr std::uint32_t seq_no = 0x9e3779b9;
 
     template <class Message>
@@ -89,9 +90,10 @@ private:
     frame::StreamWriter streams_{config_, cipher_};
 };
 
-// Every interval, each node probes one of the others, so a given one is probed once on average. The
-// probe fails an interval after it began. By the time that the shortest suspicion ends, others have
-// usually confirmed it.
+// The average time from a crash until the first node declares the member dead. Every interval, each
+// node probes one of the others, so a given node is probed once on average. The probe fails an
+// interval after it began. The shortest suspicion timeout applies, because other nodes have usually
+// confirmed the suspicion by then.
 Duration detection_time(double nodes, const core::SwimConfig& timing) {
     const auto suspicion = core::suspicion_timeouts(timing.suspicion_mult, timing.suspicion_max_timeout_mult,
                                                     static_cast<std::size_t>(nodes), timing.probe_interval);
@@ -100,8 +102,9 @@ Duration detection_time(double nodes, const core::SwimConfig& timing) {
            std::chrono::duration_cast<Duration>(std::chrono::duration<double>(until_suspected));
 }
 
-// A rumor spreads like an infection: its carriers multiply by e in interval / fanout, until half of
-// the nodes have it. From then on, the others become fewer at the same rate.
+// The time until gossip has reached all nodes. Gossip spreads like an infection: the number of
+// informed nodes grows by a factor of e per (gossip interval / fanout), until half of the nodes are
+// informed. From then on, the number of uninformed nodes shrinks at the same rate.
 Duration spread_time(double nodes, const core::SwimConfig& timing) {
     const double growths = std::log(nodes) + std::log(2 * nodes);
     const std::chrono::duration<double> per_growth =
@@ -118,7 +121,8 @@ Sizing expected_sizing(std::size_t nodes, Profile profile) {
     sizing.probe_bytes = static_cast<double>(sample.ping_bytes(nodes) + sample.ack_bytes()) /
                          to_seconds(timing.probe_interval);
     sizing.exchange_interval = timing.push_pull_interval * core::push_pull_scale(nodes);
-    // A node sends its table in the exchanges that it begins, and in as many that others begin.
+    // A node sends its member table in each push/pull that it begins, and in as many push/pulls
+    // that other nodes begin.
     sizing.exchange_bytes =
         2 * static_cast<double>(sample.table_bytes(nodes)) / to_seconds(sizing.exchange_interval);
     sizing.detection = detection_time(static_cast<double>(nodes), timing);

@@ -10,7 +10,7 @@ namespace memberlist::sim::papers {
 
 namespace {
 
-constexpr Duration join_pause = 5s;      // between two joins of figure 4
+constexpr Duration join_pause = 5s;      // between two joins in the SWIM paper's figure 4
 constexpr std::size_t joins_last = 175;  // seconds that figure 4 shows
 
 std::uint32_t rounded(double value) { return static_cast<std::uint32_t>(std::lround(value)); }
@@ -89,7 +89,9 @@ public:
 private:
     struct Notice {
         TimePoint at;
-        bool is_heard;  // from another member
+        // Whether the member heard of the failure from another member, rather than by its own
+        // probe.
+        bool is_heard;
     };
 
     void on_action(HostId host, const endpoint::Action& action, BytesView) override {
@@ -131,7 +133,7 @@ private:
 std::vector<std::uint64_t> count_sends(const SwimGroup& group, std::size_t periods, std::uint64_t seed) {
     Cluster cluster{Seed{seed}, Recording::counts_only};
     start_converged(cluster, group.nodes, as_published(group));
-    cluster.run_for(2 * swim_period);  // by then, everybody probes
+    cluster.run_for(2 * swim_period);  // after two periods, every node has begun to probe
     SendCounter counter(cluster.world(), periods);
     cluster.world().add_observer(counter);
     cluster.run_for(swim_period * periods);

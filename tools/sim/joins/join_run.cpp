@@ -12,7 +12,7 @@ namespace memberlist::sim {
 
 namespace {
 
-// Why a process and the others do not accept each other.
+// The reason, if any, why a process and the other nodes do not accept each other.
 enum class Misfit : std::uint8_t { none, other_key, other_label, refuses_merges, refuses_members };
 constexpr std::array misfit_names{"fitting", "with another key", "with another label", "refusing merges",
                                   "refusing members"};
@@ -30,7 +30,8 @@ struct JoiningNode final : AdmissionPolicy {
 
     HostId host{};
     std::string name;
-    Misfit misfit = Misfit::none;  // of the current process, like the fields below
+    // This field and `has_left` describe the node's current process, and are reset at each boot.
+    Misfit misfit = Misfit::none;
     bool has_left = false;
     std::uint32_t boots = 0;
 };
@@ -56,7 +57,8 @@ public:
 
 private:
     bool one_in(std::uint64_t count) { return rng_.below(count) == 0; }
-    // Short and long times are equally likely: from below a millisecond up to `longest`.
+    // Draws a time of up to `longest`. The upper limit is first halved 0 to 9 times, so that short
+    // times are as common as long ones.
     Duration draw_time(Duration longest) { return 1us + rng_.below(longest / (1 << rng_.below(10))); }
     Duration chaos_time() const { return tick * static_cast<Duration::rep>(plan_.ticks); }
     const Host& host_of(const JoiningNode& node) const { return cluster_.world().host(node.host); }
@@ -81,14 +83,18 @@ private:
     const RunPlan& plan_;
     Swarm swarm_;
     Rng rng_;
-    std::deque<JoiningNode> nodes_;  // outlives the processes, which ask it as their policy
+    // Declared before `cluster_` so that it outlives the processes, which use these objects as
+    // their AdmissionPolicy.
+    std::deque<JoiningNode> nodes_;
     Findings findings_;
     Cluster cluster_;
     Auditor& auditor_;
     JoinWatcher watcher_;
     JoinSite site_;
     std::vector<std::string> common_seeds_;
-    std::uint64_t boots_per_misfit_ = 0;  // zero: every process fits
+    // On average, one in this many boots starts a process that is incompatible with the others (see
+    // Misfit). Zero means never.
+    std::uint64_t boots_per_misfit_ = 0;
     bool is_calm_ = false;
     RunResult result_;
 };
@@ -134,7 +140,7 @@ void JoinRun::configure() {
 // --- chaos ---------------------------------------------------------------------------------------
 
 void JoinRun::run_chaos() {
-    constexpr Duration time_per_act = 8s;  // of one node, on average
+    constexpr Duration time_per_act = 8s;  // the average time between two actions of one node
     const Duration start_spread = draw_time(chaos_time());
     for (std::uint32_t i = 0; i < plan_.nodes; ++i) {
         JoiningNode& node = nodes_.emplace_back();
@@ -179,8 +185,8 @@ void JoinRun::boot_later(JoiningNode& node, Duration delay) {
     });
 }
 
-// Drops the call if the node's current process has ended or is paused by then, or the calm has
-// begun.
+// Runs `call` after `delay`, unless the node's current process has ended or is paused by then, or
+// the phase with faults is over.
 void JoinRun::later(JoiningNode& node, Duration delay, std::function<void()> call) {
     cluster_.at(cluster_.now() + delay, [this, &node, boots = node.boots, call = std::move(call)] {
         if (!is_calm_ && node.boots == boots && can_act(node)) call();
@@ -199,12 +205,13 @@ void JoinRun::act(JoiningNode& node) {
 }
 
 void JoinRun::join(JoiningNode& node) {
-    // Deadlines of a few seconds expire while a join waits for gossip.
+    // Some timeouts last a few seconds, so that they expire while the join waits for gossip to
+    // spread the node's record.
     const Duration timeout = one_in(4) ? 0s : one_in(2) ? draw_time(20s) : rng_.below(Duration(3s));
     const bool is_rejoin = one_in(8);
     const std::vector<std::string> seeds = one_in(4) ? common_seeds_ : site_.draw_seeds();
-    // A summary in progress reaches the application without an action, so it is logged to be
-    // hashed.
+    // Progress reports reach the application through a callback, not as an action, so the World's
+    // hash of effects would miss them. Logging them adds them to that hash.
     const auto on_progress = [log = cluster_.world().hashing_logger(node.host)](const JoinSummary& summary) {
         log.info("a join in progress has joined {joined}", {{"joined", summary.joined}});
         for (const SeedFailure& failure : summary.failures()) {
@@ -236,7 +243,8 @@ void JoinRun::crash(JoiningNode& node) {
         case 1: cluster_.power_off(node.name); break;
         default: cluster_.shutdown(node.name);
     }
-    // An unreachable member keeps its name and address until the application confirms its death.
+    // With `unreachable_first`, the others keep a crashed member's name and address until the
+    // application confirms its death. So the node may move only without that setting.
     const bool may_move = !swarm_.config.swim.unreachable_first;
     if (may_move && one_in(6)) cluster_.world().move(node.host, site_.unused_address());
     boot_later(node, one_in(2) ? draw_time(5s) : rng_.below(Duration(40s)));
@@ -289,7 +297,7 @@ void JoinRun::run_calm() {
         const std::string unmet = unmet_in_calm();
         if (unmet.empty()) break;
         if (result_.calm_needed > result_.calm_bound) findings_.add("convergence", unmet);
-        // One node at a time, because n0 may have room for only one push/pull.
+        // The nodes join one at a time, because n0 may be limited to one push/pull at once.
         for (const JoiningNode& node : nodes_) {
             cluster_.join(node.name, {node.name == "n0" ? "n1" : "n0"});
             cluster_.run_for(join_interval / static_cast<Duration::rep>(nodes_.size()));

@@ -8,7 +8,8 @@ namespace memberlist::sim {
 
 namespace {
 
-// The texts of some errors and warnings depend on whether a port is a well-known one.
+// The simulation uses several ports, because the texts of some errors and warnings depend on
+// whether a port is a well-known one.
 constexpr std::uint16_t usual_port = 7946;
 constexpr std::uint16_t unusual_port = 7000;
 constexpr std::uint16_t serf_rpc_port = 7373;
@@ -117,7 +118,7 @@ std::string JoinSite::draw_seed() {
 std::vector<std::string> JoinSite::draw_seeds() {
     std::vector<std::string> seeds;
     if (rng_.below(5) == 0) {
-        // What most deployments have: the address of every node.
+        // Use the seed list that most deployments have: one address for every node.
         for (const HostId host : rng_.below(2) == 0 ? nodes_ : proxies_)
             seeds.push_back(address_of(host).to_string());
         return seeds;

@@ -1,4 +1,5 @@
-// JoinSite: the machines and host names that the seeds of a join run lead to.
+// JoinSite: sets up the simulated machines and host names that nodes use as seed addresses in a
+// simulation of joining (join_run.hpp).
 //
 // Besides a host for each node, there are a proxy for each node, two load balancers, servers of
 // other protocols, a closed port and unused addresses. Not thread-safe.
@@ -18,9 +19,9 @@ public:
     // HostId i. No process is started.
     JoinSite(Cluster& cluster, std::uint32_t nodes, Rng rng);
 
-    // The port of all nodes.
+    // The port on which every node listens.
     std::uint16_t port() const { return port_; }
-    // A list for EndpointConfig::seeds, or for a join.
+    // Draws a random list of seed addresses, for EndpointConfig::seeds or for a join.
     std::vector<std::string> draw_seeds();
     // An address that no machine has had, and to which dials hang.
     SocketAddress unused_address() { return unused_address(port_); }
@@ -39,7 +40,7 @@ private:
     const std::uint16_t port_;
     std::uint32_t last_address_ = 0;
     std::vector<HostId> nodes_;
-    std::vector<HostId> proxies_;  // by node
+    std::vector<HostId> proxies_;  // proxies_[i] forwards to nodes_[i]
     std::vector<HostId> balancers_;
     std::vector<HostId> dead_ends_;  // machines that lead to no node
 };

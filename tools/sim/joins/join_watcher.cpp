@@ -7,7 +7,8 @@ namespace memberlist::sim {
 
 namespace {
 
-// A band must see an address fail for each of these reasons.
+// The reasons for which joining an address can fail. Over a range of simulated seeds, each reason
+// must occur at least once.
 constexpr std::array<std::pair<Errc, const char*>, 7> counted_failures{{
     {Errc::join_refused, "refusals"},
     {Errc::own_address, "own addresses"},

@@ -13,12 +13,12 @@ namespace memberlist::sim {
 
 class JoinWatcher final : public Observer {
 public:
-    // Begins to observe `world`. Both references must outlive this object.
+    // Begins to observe `world`. `world` and `findings` must outlive this object.
     JoinWatcher(World& world, Findings& findings, bool keeps_trace);
 
-    // The join `operation` has just begun with this timeout. Zero: no limit.
+    // Call it when the join `operation` has just begun. A `timeout` of zero means no limit.
     void on_join(OpId operation, Duration timeout);
-    // Adds a line to the trace, if one is kept.
+    // Adds a line about `host` to trace(), if `keeps_trace` was set.
     void note(HostId host, const std::string& text);
 
     bool is_ready(HostId host) const { return processes_.at(host).is_ready; }
@@ -35,8 +35,8 @@ private:
         Duration founding_delay{};
         std::optional<OpId> wait_until_ready;
         bool is_ready = false;
-        // When a background join last joined nothing, although not every seed led to the node
-        // itself.
+        // When the node last tried its seeds in the background and joined nobody, although at least
+        // one seed did not lead back to the node itself.
         std::optional<TimePoint> missed_seeds_at{};
     };
 
@@ -48,7 +48,7 @@ private:
     JoinChecker checker_;
     const bool keeps_trace_;
     std::map<HostId, Process> processes_;
-    std::map<OpId, TimePoint> deadlines_;  // of requested joins
+    std::map<OpId, TimePoint> deadlines_;  // the deadlines of the joins passed to on_join()
     std::map<std::string, std::uint64_t> counts_;
     std::string trace_;
 };

@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::string_view dashes = "----";
 
-// "chaos seed 17 nodes 9 ticks 6000", followed by "hostile" if a hostile member takes part
+// Parses the rest of a line such as "chaos seed 17 nodes 9 ticks 6000". The word "hostile" at its
+// end adds a hostile member.
 RunPlan chaos_plan(Words& words) {
     RunPlan plan;
     const auto field = [&](std::string_view name, std::uint64_t min, std::uint64_t max) {
@@ -25,7 +26,7 @@ RunPlan chaos_plan(Words& words) {
     return plan;
 }
 
-// Parses one line above the dashes.
+// Parses one line of a scenario file from above the "----" that precedes the recorded trace.
 void parse_line(Scenario& scenario, ScenarioParser& parser, std::size_t line, const std::string& text) {
     Words words(scenario.file, line, text);
     if (words.take_if("chaos")) {
@@ -52,11 +53,11 @@ ScenarioResult run_chaos_scenario(const Scenario& scenario) {
 }
 
 struct Failure {
-    std::string text;  // empty if there was none
+    std::string text;  // empty if nothing failed
     bool is_bad_luck = false;
 };
 
-// Returns the first failure.
+// Runs the scenario's statements in order, and returns the first failure.
 Failure run_statements(const Scenario& scenario, ScenarioRunner& runner) {
     const auto where = [&](const Statement& statement) {
         return scenario.file + ":" + std::to_string(statement.line) + ": ";
@@ -77,7 +78,8 @@ Failure run_statements(const Scenario& scenario, ScenarioRunner& runner) {
     return {};
 }
 
-// Returns the first run that had its luck, or the last one. A broken rule is never bad luck.
+// Runs the scenario with one random seed after another, as long as a `with-luck` statement fails
+// and tries are left. Returns the result of the last try. A broken rule never leads to another try.
 ScenarioResult run_until_lucky(const Scenario& scenario) {
     for (ScenarioSetup setup = scenario.setup;; ++setup.seed, --setup.tries) {
         ScenarioRunner runner(setup);

@@ -8,9 +8,10 @@
 //   expect a sees e dead
 //   expect all report e joined failed
 //
-// A line of dashes and a recorded trace may follow. The run must then leave exactly that trace,
-// which any new random draw changes. A scenario may also hold the faults of a seed run, as printed
-// for a seed that broke a rule. README.md lists the verbs.
+// A line of dashes and a recorded trace may follow. Running the scenario must then produce exactly
+// that trace, which changes whenever the code draws another random number. A scenario may instead
+// list the faults of a randomized simulation, as sim-run prints them for a seed that broke a rule.
+// README.md lists the verbs.
 #pragma once
 
 #include <functional>
@@ -29,7 +30,8 @@ class ScenarioRunner;
 // The settings of a scenario, which precede all statements.
 struct ScenarioSetup {
     std::uint64_t seed = 1;
-    std::uint64_t tries = 1;  ///< How many seeds, from `seed` on, may be tried for a lucky run.
+    /// How many random seeds, from `seed` on, may be tried until all `with-luck` statements hold.
+    std::uint64_t tries = 1;
     std::size_t nodes = 0;
     core::SwimConfig swim{};
     std::optional<std::uint8_t> key{};  ///< The initial key of all nodes; absent for plain text.
@@ -37,9 +39,10 @@ struct ScenarioSetup {
 
 struct Statement {
     std::size_t line = 0;
-    std::string text;  ///< Its line in the trace; empty if it has none.
+    std::string text;  ///< The statement as it appears in the trace; empty if it is not traced.
     std::function<void(ScenarioRunner&)> run;
-    bool needs_luck = false;  ///< If it is not met, the next seed is tried.
+    /// Set by `with-luck`: if this statement fails, the scenario is tried again with the next seed.
+    bool needs_luck = false;
 };
 
 struct Scenario {
@@ -47,14 +50,17 @@ struct Scenario {
     ScenarioSetup setup;
     std::vector<Statement> statements;
     bool has_expectations = false;
-    std::optional<RunPlan> chaos;  ///< If present, it replaces setup and statements.
+    /// If present, this planned simulation runs instead of `setup` and `statements`.
+    std::optional<RunPlan> chaos;
 
-    std::string head;                ///< All lines above the dashes, unchanged.
+    std::string head;                ///< The file's lines above the "----", unchanged.
     std::vector<std::string> trace;  ///< The expected trace.
-    std::size_t trace_line = 0;      ///< Line number of its first line; 0 if there is no trace.
+    /// The line of the file at which `trace` begins; 0 if there is no trace.
+    std::size_t trace_line = 0;
 };
 
-// Throws ScenarioError, which names file and line.
+// Parses `text`, the contents of the scenario file `file`. Throws ScenarioError, which names file
+// and line.
 Scenario parse_scenario(const std::string& file, std::string_view text);
 
 struct ScenarioResult {
@@ -66,7 +72,7 @@ struct ScenarioResult {
         false;  ///< A rule was broken or an expectation failed, so the trace must not be recorded.
 };
 
-// Does not throw, whatever happens in the scenario.
+// Runs the scenario. Failures are reported in the result, never thrown.
 ScenarioResult run_scenario(const Scenario& scenario);
 
 // Describes the first difference from the expected trace, such as "crash.txt:12: expected 'x',
@@ -76,7 +82,7 @@ std::string trace_difference(const Scenario& scenario, const std::vector<std::st
 // The text of the scenario file with `trace` in place of its own.
 std::string with_trace(const Scenario& scenario, const std::vector<std::string>& trace);
 
-// The faults of a seed run as a scenario, without a trace.
+// Formats the faults in `plan` as the text of a scenario file, without a trace.
 std::string chaos_scenario(const RunPlan& plan);
 
 }  // namespace memberlist::sim

@@ -321,8 +321,8 @@ ScenarioParser::Step ScenarioParser::flap(Words& words) {
     };
 }
 
-// "a,b" separates these nodes from all others, "a,b | c,d | e" makes three sides. With "a > b,c"
-// traffic from the left side still reaches the right one.
+// Parses the sides of a partition. "a,b" separates these nodes from all others, and "a,b | c,d | e"
+// makes three sides. With "a > b,c", traffic from the left side still reaches the right side.
 ScenarioParser::Step ScenarioParser::partition(Words& words) {
     std::vector<Names> sides{nodes_of(words)};
     const bool is_one_way = words.take_if(">");
@@ -383,7 +383,7 @@ ScenarioParser::Step ScenarioParser::expect(Words& words) {
         const auto wanted = is_some ? std::nullopt : std::optional<std::uint64_t>(0);
         return [what, wanted](ScenarioRunner& runner) { runner.expect_count(what, wanted); };
     }
-    // Empty for all nodes that run at that time.
+    // An empty list stands for all nodes that are running when the expectation is checked.
     const Names observers = words.take_if("all") ? Names{} : nodes_of(words);
     const auto who = [observers](ScenarioRunner& runner) {
         return observers.empty() ? runner.cluster().running() : observers;
@@ -411,7 +411,8 @@ ScenarioParser::Step ScenarioParser::expect_reports(Words& words, Observers who)
     return [who = std::move(who), subjects, wanted = rest_of(words, "an event")](ScenarioRunner& runner) {
         for (const std::string& observer : who(runner)) {
             for (const std::string& subject : subjects) {
-                // A node reports on itself only if the statement names nobody else.
+                // A node's events about itself are checked only if the statement names no other
+                // node.
                 if (observer != subject || (subjects.size() == 1 && who(runner).size() == 1))
                     runner.expect_reports(observer, subject, wanted);
             }

@@ -24,7 +24,7 @@ private:
     using Verb = Step (ScenarioParser::*)(Words&);
     static const std::map<std::string_view, Verb>& verbs();
     static std::string verb_names();
-    // Removes the comment and redundant blanks.
+    // Returns a line of the scenario without its '#' comment and without redundant blanks.
     static std::string normalized(const std::string& text);
 
     // --- settings; they return no step ---
@@ -73,7 +73,8 @@ private:
     Step heal(Words&) {
         return [](ScenarioRunner& runner) { runner.cluster().heal(); };
     }
-    // A step that calls `set` with true, and with false after the time that `words` give, if any.
+    // Returns a step that turns a fault on by calling `set` with true. If `words` continue with
+    // "for TIME", the step calls `set` with false after that time.
     Step for_a_time(Words& words, std::function<void(ScenarioRunner&, bool)> set);
 
     // --- time, expectations ---

@@ -187,7 +187,8 @@ void ScenarioRunner::expect_count(const std::string& what, std::optional<std::ui
 void ScenarioRunner::sum_up() {
     std::string sums = "end:";
     for (const std::string& what : counters()) {
-        // The number of drops changes with every change in the packets that are sent.
+        // Leave out the number of dropped packets, which would change the recorded traces whenever
+        // the protocol sends different packets.
         if (what != "drops")
             sums += (sums.back() == ':' ? " " : ", ") + std::to_string(count_of(what)) + " " + what;
     }

@@ -1,6 +1,6 @@
 // ScenarioRunner: runs the statements of a scenario on a cluster and records a trace.
 //
-// Every rule is checked at every step, as in a seed run. Throws Unmet if an expectation fails or a
+// The Auditor checks the protocol's rules at every step. Throws Unmet if an expectation fails or a
 // statement cannot be carried out. Not thread-safe.
 #pragma once
 
@@ -53,12 +53,13 @@ public:
     void expect_state(const std::string& observer, const std::string& subject,
                       std::optional<NodeState> state);
     void expect_members(const std::string& observer, std::size_t count);
-    // Compares all events that `observer` has reported about `subject`. Who suspects whom depends
-    // on luck, so suspicions and refutations count only if `wanted` has a suspicion.
+    // Expects that the events that `observer` has reported about `subject` equal `wanted`. Who
+    // suspects whom depends on luck, so suspicions and refutations count only if `wanted` has a
+    // suspicion.
     void expect_reports(const std::string& observer, const std::string& subject, const History& wanted);
-    // Compares all calls that have ended on this node.
+    // Expects that the calls, such as joins, that have ended on the node `name` equal `wanted`.
     void expect_calls(const std::string& name, const History& wanted);
-    // Without `wanted`, any number but zero is right.
+    // Expects the counter named `what` to equal `wanted` or, without `wanted`, to be above zero.
     void expect_count(const std::string& what, std::optional<std::uint64_t> wanted);
 
     Cluster& cluster() { return cluster_; }
@@ -67,7 +68,7 @@ public:
     std::vector<std::string> started() const { return names_; }
     // Adds the counters as the last line of the trace.
     void sum_up();
-    // Shuts all nodes down and checks that nothing is left over.
+    // Shuts all nodes down and checks that no operation or stream is left open.
     void end() { auditor_.shut_down_all(); }
 
     static const std::vector<std::string>& counters();

@@ -80,7 +80,8 @@ void ScenarioTrace::flush() {
     open_ = {};
 }
 
-// Returns an empty string for what is not traced: that a node has joined itself.
+// Returns the text of `event` for the trace. It is empty for a node's event about its own joining,
+// which is not traced.
 std::string ScenarioTrace::describe(const std::string& reporter, const Event& event) const {
     return std::visit(
         Overloaded{

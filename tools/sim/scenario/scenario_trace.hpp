@@ -1,5 +1,5 @@
-// ScenarioTrace: the events that the nodes of a scenario reported, as lines in the order of virtual
-// time.
+// ScenarioTrace: records the events that the nodes of a scenario report, as lines in the order of
+// virtual time.
 //
 // An event that several nodes report one after the other is one line, and so are all events that
 // one node reports at one moment:
@@ -27,16 +27,18 @@ public:
     void add_statement(const std::string& text);
     // Adds a line about the run as a whole.
     void add_remark(const std::string& text);
-    // Sets the name of the next operation that starts, such as "join a". Its end is traced under
-    // it.
+    // Sets the name of the next operation that starts, such as "join a". The trace uses this name
+    // when the operation ends.
     void name_next_operation(std::string text) { next_operation_ = std::move(text); }
     std::vector<std::string> lines();
 
-    // Joined, updated=META, suspected, refuted, unreachable, conflict, failed and left.
+    // The events that `observer` has reported about `subject`, each as one of the words joined,
+    // updated=META, suspected, refuted, unreachable, conflict, failed and left.
     const History& reports(const std::string& observer, const std::string& subject) {
         return reports_[{observer, subject}];
     }
-    // Join, update and leave, or join-failed and so on.
+    // The calls that have ended on the node `name`, each as one of the words join, update and
+    // leave, with "-failed" appended if it failed.
     const History& calls(const std::string& name) { return calls_[name]; }
 
     void on_operation(HostId host, OpId operation) override {

@@ -12,8 +12,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Parses "12.5" with three decimals as 12500. Returns nothing if `text` is not a number or has more
-// decimals.
+// Parses a decimal number and scales it by 10^decimals: with three decimals, "12.5" gives 12500.
+// Returns nothing if `text` is not a number or has more decimals.
 std::optional<std::int64_t> fixed_point(std::string_view text, std::size_t decimals) {
     const bool is_negative = !text.empty() && text.front() == '-';
     if (is_negative) text.remove_prefix(1);
@@ -63,7 +63,8 @@ std::uint64_t Words::number(std::string_view what, std::uint64_t min, std::uint6
 
 Duration Words::duration(std::string_view what) {
     const std::string& text = word(what);
-    const std::size_t spelled_out = text.ends_with("min") ? 2 : 0;  // Go has only "m"
+    // Go's duration syntax writes minutes as "m", so cut the "in" off "min".
+    const std::size_t spelled_out = text.ends_with("min") ? 2 : 0;
     const auto time = parse_go_duration(std::string_view(text).substr(0, text.size() - spelled_out));
     if (time && *time >= 0s && *time <= 30 * 24h) return *time;
     fail("expected " + std::string(what) + " such as 30s, 1.5s, 200ms or 10min, at most 30 days, found '" +

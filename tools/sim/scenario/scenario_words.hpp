@@ -12,7 +12,8 @@
 
 namespace memberlist::sim {
 
-// Its text is such as "crash.txt:7: unknown verb 'explode'; verbs are ...".
+// An error in a scenario file, with a text such as "crash.txt:7: unknown verb 'explode'; verbs are
+// ...".
 struct ScenarioError : std::runtime_error {
     using std::runtime_error::runtime_error;
 };
