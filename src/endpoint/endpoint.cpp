@@ -301,10 +301,11 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
     joins_.finish_complete(out);
     const auto waits = std::ssize(out.list());
     readiness_.update(now, out);
-    // Whoever hears the result of a join finds a node with peers ready by then. But a founder is
-    // ready only because its join has failed, so it tells of that failure first.
+    // Whoever hears the result of a join finds the node ready by then, if it has become so. But a
+    // founder is ready only because its join has failed, so it tells of that failure first.
+    const bool founds = !state().has_peers() && seed_policy_.ready_facts().seed_status == SeedStatus::founder;
     const auto first = out.list().begin();
-    if (state().has_peers()) std::rotate(first + reports, first + waits, out.list().end());
+    if (!founds) std::rotate(first + reports, first + waits, out.list().end());
     if (const auto request = readiness_.take_request_for_members(now)) begin_push_pull(now, *request, out);
     swim_.pace_gossip(now);
     if (limits_.empty()) return;
