@@ -14,8 +14,8 @@ namespace memberlist::wire {
 
 namespace {
 
-// Bounds a slice by bytes as well as by members, because members with unknown fields take longer
-// than others, up to 6 ns per byte.
+// Bounds the part of a member list that one step decodes by bytes, and not only by the number of
+// entries. An entry with unknown fields takes longer to decode than others, up to 6 ns per byte.
 constexpr std::size_t slice_bytes_max = 1024 * 1024;
 
 // Decodes `body` as a `Message`, one alternative of `Variant`. In place, because copying a message

@@ -19,7 +19,8 @@
 //
 // The diagram leaves out these arrows. Each exchange can end in `joined` or `failed`, and so can a
 // pause. A broken stream also fails `awaiting_merge`. A deadline or a cancellation ends every
-// state. A push that plainly has our own reply goes on like `asking_own_name` with an ack.
+// state. If the reply to a push lists only us, we have dialed ourselves: the address then fails,
+// or returns to `queued` if it may be redialed.
 //
 // Only the on_ functions change the state. A stream's report that does not fit the state is
 // ignored, because a step that has thrown std::bad_alloc may be repeated. These always hold:

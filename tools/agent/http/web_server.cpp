@@ -327,7 +327,8 @@ private:
             if (slow != shared_.sessions.end()) (*slow)->give_up();
             return false;
         }
-        // Asio's accept would let event handlers inherit the connection.
+        // Asio's accept does not set close-on-exec, so the processes of --event-handler would
+        // inherit the connection.
         const int client = accept_client(socket_.descriptor());
         if (client < 0) return errno == EAGAIN;
         watch_client(client);
