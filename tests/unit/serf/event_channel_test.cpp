@@ -143,7 +143,7 @@ TEST_CASE("a channel ends only when the snapshot is whole, so that its reader ma
     Network network;
     EventChannel events;
     Config config = with_channel("a", events);
-    config.snapshot_path = folder.path();
+    config.snapshot = folder.path();
     Serf node = create_in(network, config).value();
     network.run_for(1s);
     std::optional<Serf> other;
