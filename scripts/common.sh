@@ -39,6 +39,15 @@ is_preset() { [[ "$1" =~ ^(dev|agent|demo|release|asan|tsan|clang)$ ]]; }
 # recorded_releases: prints "VERSION COMMIT" for each release, oldest first.
 recorded_releases() { grep -s '^[0-9]' packaging/releases.txt || true; }
 
+# has_commit COMMIT: whether this copy has it. If a shallow clone lacks it, exits and says what to
+# fetch.
+has_commit() {
+    ! git cat-file -e "$1^{commit}" 2>/dev/null || return 0
+    [[ "$(git rev-parse --is-shallow-repository 2>/dev/null)" != true ]] ||
+        fail "this shallow clone lacks commit $1; run: git fetch --unshallow"
+    return 1
+}
+
 # become SCRIPT ARGUMENTS...: continues as another script of the project, in the caller's folder, so
 # that relative paths among the arguments keep their meaning.
 become() {

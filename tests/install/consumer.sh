@@ -238,6 +238,8 @@ check_fetch_content() {
     release=$(sed -n 's/^ *GIT_TAG \([^)]*\)).*/\1/p' CMakeLists.txt)
     # A release's own commit names its tag.
     [[ "$release" != v* ]] || release=
+    [[ -z "$release" ]] || git -C "$source" cat-file -e "$release^{commit}" 2>/dev/null ||
+        fail "this copy lacks commit $release; in a shallow clone, run: git fetch --unshallow"
     git clone --quiet --bare --no-tags "$source" clone.git
     export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$work/clone.git.insteadOf" GIT_CONFIG_VALUE_0=$address
     for commit in ${release:+"$release"} "$(git -C "$source" rev-parse HEAD)"; do

@@ -17,6 +17,7 @@ memberlist_test(unit "tidy: scripts/ci runs every lane, even after one has faile
 memberlist_test(unit "tidy: builds use the cores that memory and containers allow" ${CMAKE_CURRENT_SOURCE_DIR}/jobs.sh)
 memberlist_test(unit "tidy: scripts/test builds and runs what its options select" ${CMAKE_CURRENT_SOURCE_DIR}/selection.sh)
 memberlist_test(unit "tidy: the static agent gets Debian's security updates" ${CMAKE_CURRENT_SOURCE_DIR}/debian_sources.sh)
+memberlist_test(unit "tidy: lint tells a shallow clone what to fetch" ${CMAKE_CURRENT_SOURCE_DIR}/shallow_clone.sh)
 
 # These need ctags, Doxygen, MkDocs or the linters, which scripts/test does not install.
 memberlist_test(slow "tidy: no file, class or function is too large" ${checks}/file-sizes)

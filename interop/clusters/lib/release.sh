@@ -12,7 +12,7 @@ find_last_release() {
             commit=$(git rev-parse --quiet --verify "${recorded:-$release}^{commit}") && return
             # While a release is being prepared, its section is the first, and it has no commit yet.
             if [[ -n "$recorded" ]] || ! $is_first; then
-                end_with_failure "the commit of release $version cannot be found; check packaging/releases.txt, or fetch the whole history"
+                end_with_failure "the commit of release $version cannot be found; check packaging/releases.txt, or in a shallow clone run: git fetch --unshallow"
             fi
         fi
         is_first=false
