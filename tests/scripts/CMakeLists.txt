@@ -18,6 +18,7 @@ memberlist_test(unit "tidy: builds use the cores that memory and containers allo
 memberlist_test(unit "tidy: scripts/test builds and runs what its options select" ${CMAKE_CURRENT_SOURCE_DIR}/selection.sh)
 memberlist_test(unit "tidy: the static agent gets Debian's security updates" ${CMAKE_CURRENT_SOURCE_DIR}/debian_sources.sh)
 memberlist_test(unit "tidy: lint tells a shallow clone what to fetch" ${CMAKE_CURRENT_SOURCE_DIR}/shallow_clone.sh)
+memberlist_test(unit "tidy: the workflow runs every part of scripts/ci" ${CMAKE_CURRENT_SOURCE_DIR}/workflow.sh)
 
 # These need ctags, Doxygen, MkDocs or the linters, which scripts/test does not install.
 memberlist_test(slow "tidy: no file, class or function is too large" ${checks}/file-sizes)
