@@ -8,12 +8,14 @@ namespace memberlist::endpoint::ready_order_test {
 namespace {
 
 struct Newcomer {
-    explicit Newcomer(const std::vector<std::string>& seeds) : node(with_seeds(seeds)) {
+    explicit Newcomer(const std::vector<std::string>& seeds, const char* allowed = "10.0.0.0/8")
+        : node(with_seeds(seeds, allowed)) {
         node.endpoint.begin(node.now, OpId{1}, WaitUntilReady{}, node.out);
     }
-    static EndpointConfig with_seeds(const std::vector<std::string>& seeds) {
+    static EndpointConfig with_seeds(const std::vector<std::string>& seeds, const char* allowed) {
         EndpointConfig config;
         config.seeds = seeds;
+        config.swim.allowed_networks = std::vector{IpNetwork::parse(allowed).value()};
         return config;
     }
     // Returns the dials of the next join in the background.
@@ -67,6 +69,13 @@ TEST_CASE("a node that another has joined is ready before it reports that its ow
     REQUIRE(newcomer.reports().empty());
     newcomer.node.endpoint.on_stream_closed(
         newcomer.node.now, dial.id, std::make_error_code(std::errc::connection_refused), newcomer.node.out);
+    CHECK(newcomer.reports() == std::vector<std::string>{"ready", "seeds tried"});
+}
+
+TEST_CASE("a node that has joined is ready before it reports that, even if it takes in no member") {
+    Newcomer newcomer({"10.0.0.2"}, "10.0.0.1/32");
+    newcomer.answer(newcomer.try_seeds().at(0), test::numbered_table({0, 1}));
+    REQUIRE_FALSE(newcomer.node.endpoint.state().has_peers());
     CHECK(newcomer.reports() == std::vector<std::string>{"ready", "seeds tried"});
 }
 
