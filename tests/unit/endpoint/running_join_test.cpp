@@ -102,4 +102,18 @@ TEST_CASE("a node whose only seed is itself founds a cluster, unless its join is
           (is_canceled ? SeedStatus::unanswered : SeedStatus::founder));
 }
 
+TEST_CASE("a node beside a seed that is down founds no cluster through a join within its delay") {
+    const bool delays_founding = GENERATE(false, true);
+    test::JoinsBench node;
+    const JoinId id = node.all.start(
+        {.kind = JoinKind::alone, .seeds = {"seeds.test"}, .delays_founding = delays_founding});
+    node.all.on_resolved(id, 0, "", std::vector{at("10.0.0.1:7946"), at("10.0.0.2:7946")});
+    for (const Errc error : {Errc::own_address, Errc::timed_out})
+        node.on_failure(node.next_attempt().value_or(JoinAttempt{}), error);
+    Actions out;
+    node.all.finish_complete(out);
+    CHECK(node.policy.ready_facts().seed_status ==
+          (delays_founding ? SeedStatus::unanswered : SeedStatus::founder));
+}
+
 }  // namespace memberlist::endpoint::running_join_test
