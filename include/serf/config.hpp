@@ -116,10 +116,11 @@ struct MEMBERLIST_API Config {
     /// A file that keeps the keys, so that the node can restart after the cluster has changed them.
     /// It holds a JSON list of keys in base64, the primary one first. Empty: none. Go: KeyringFile.
     ///
-    /// As in Consul, `node.secret_key` or `node.keyring` only starts a missing file, which only its
-    /// owner can read. From then on, the file's keys replace the given ones, and the log warns if
-    /// the file lacks the given key. Serf::create() fails if the file is empty or broken, or if it
-    /// is missing and no key is given. If `save_keys` is set, too, both get each change.
+    /// As in Consul, a missing file is created from `node.secret_key` or `node.keyring`, and only
+    /// its owner can read it. If the file exists, the node uses its keys instead of the given ones,
+    /// and the log warns if the file lacks the given key. Serf::create() fails if the file is empty
+    /// or broken, or if it is missing and no key is given. If `save_keys` is set, too, both get
+    /// each change.
     std::string keyring_file{};
     /// Receives every event from the node's start, before `on_event` does. Keep a copy, and read it
     /// in a loop. A channel serves one node, but stays free if Serf::create() fails. Go: EventCh.
