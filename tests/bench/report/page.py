@@ -20,7 +20,7 @@ def machines_table(origins: list[tuple[str, dict]]) -> str:
     for subject, circumstances in origins:
         subjects.setdefault(files.described(circumstances), []).append(subject)
     rows = [f"| {machine} | {'; '.join(dict.fromkeys(names))} |" for machine, names in sorted(subjects.items())]
-    return "\n".join(["| Machine and versions | What it measures |", "|---|---|", *rows])
+    return "\n".join(["| Machine and versions | Its figures |", "|---|---|", *rows])
 
 
 def pages() -> dict[pathlib.Path, str]:

@@ -349,7 +349,7 @@ def payloads_section(columns: dict[str, dict]) -> str:
     if "timeouts" in any_work:
         timeouts = [f"{run['timeouts']:,} of {run['calls']:,} ({name}, {work})"
                     for name, column in columns.items() for work, run in column.items() if run["timeouts"]]
-        remark = f"The figures include these timeouts: {'; '.join(timeouts)}." if timeouts else "The table has no such request."
+        remark = f"The figures include these timeouts: {'; '.join(timeouts)}." if timeouts else "No request timed out in these runs."
         text += TIMEOUTS.format(timeouts=remark)
     return text
 
