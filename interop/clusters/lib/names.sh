@@ -9,13 +9,13 @@ quick=(
 matrix=(
     "${quick[@]}" protocol-versions ghost plaintext-to-encrypted udp-only tcp-only pause tables partition-heal
     partition-heal-go packet-loss-10 packet-loss-25 packet-loss-40 delay-200 delay-262 delay-525
-    serf-tcp-only serf-partition-heal serf-delay-262 swap upgrade old-peers serf guest transports twenty soak
+    serf-tcp-only serf-partition-heal serf-delay-262 swap scheduler upgrade old-peers serf guest transports twenty soak
 )
 # For --jobs: the scenarios that take longest, in that order, and those that need the machine for
 # themselves, because no node may be suspected even for a moment.
 longest=(
     soak twenty old-peers delay-525 delay-262 packet-loss-40 packet-loss-10 packet-loss-25 serf
-    serf-tcp-only serf-delay-262 serf-partition-heal swap
+    serf-tcp-only serf-delay-262 serf-partition-heal swap scheduler
     partition-heal-go udp-only partition-heal tables pause large-meta tcp-only upgrade delay-200
 )
 solitary=(key-rotation guest transports)
