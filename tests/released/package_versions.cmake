@@ -27,6 +27,8 @@ expect(0.6 TRUE)
 expect(0.6.0 TRUE)
 expect(0.7 TRUE)
 expect(0.7.0 TRUE)
+expect(0.8 TRUE)
+expect(0.8.0 TRUE)
 
 include(${VERSION_FILE})
 string(REGEX MATCH "^([0-9]+)\\.([0-9]+)" _ ${PACKAGE_VERSION})
