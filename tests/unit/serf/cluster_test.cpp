@@ -21,6 +21,14 @@ TEST_CASE("members see each other's tags, and every change of them") {
     CHECK(web.serf.tags().at("role") == "db");
 }
 
+TEST_CASE("the error for tags that are too large names their size and the limit") {
+    Network network;
+    TestNode node = create(network, named("web"));
+    const auto set = node.serf.set_tags({{"role", std::string(600, 'x')}});
+    REQUIRE(!set);
+    CHECK(set.error().detail == "the tags take 610 bytes, must take at most 512");
+}
+
 TEST_CASE("a member that leaves has left, and one that stops has failed") {
     Network network;
     auto nodes = cluster(network, 4);
