@@ -36,7 +36,7 @@ int main(int argc, char** argv) try {
     config.on_event = print_change;
 
     Memberlist node = Memberlist::create(config).value();
-    // After a crash, members may refuse our new address for over a minute.
+    // After a crash, members may refuse our new address for a minute, plus a second per member.
     node.wait_until_ready(2min).value();
     std::cin.get();
     node.leave(20s).value();
