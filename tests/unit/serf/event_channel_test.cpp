@@ -3,6 +3,9 @@
 #include "serf/detail/async_calls.hpp"
 #include "unit/serf/serf_cluster.hpp"
 #include "unit/serf/snapshot_folder.hpp"
+#ifndef _WIN32
+#include "unit/serf/full_disk.hpp"
+#endif
 
 namespace memberlist::serf::event_channel_test {
 
@@ -138,6 +141,7 @@ TEST_CASE("a channel ends with its queued events, even those that were still bei
     CHECK(events.next().error().code == Errc::shutting_down);
 }
 
+#ifndef _WIN32
 TEST_CASE("a channel ends only when the snapshot is whole, so that its reader may then exit") {
     const SnapshotFolder folder;
     Network network;
@@ -164,6 +168,7 @@ TEST_CASE("a channel ends only when the snapshot is whole, so that its reader ma
     network.run_for(1s);
     CHECK_THAT(at_end, Catch::Contains("alive: b "));
 }
+#endif
 
 TEST_CASE("a channel ends even if its node has stopped before create() returns") {
     Network network;

@@ -1,10 +1,8 @@
-// A temporary folder for snapshots, and a disk that is full.
+// A temporary folder for snapshots.
 #pragma once
 
-#include <sys/resource.h>
 #include <unistd.h>
 
-#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -36,27 +34,6 @@ public:
 private:
     const std::filesystem::path folder_ =
         std::filesystem::temp_directory_path() / ("serf-snapshots-" + std::to_string(::getpid()));
-};
-
-// Files cannot grow beyond `bytes` while it exists. That includes the test's output, so check
-// nothing meanwhile.
-class FullDisk {
-public:
-    explicit FullDisk(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {
-        ::getrlimit(RLIMIT_FSIZE, &usual_);
-        const rlimit small{.rlim_cur = bytes, .rlim_max = usual_.rlim_max};
-        ::setrlimit(RLIMIT_FSIZE, &small);
-    }
-    ~FullDisk() {
-        ::setrlimit(RLIMIT_FSIZE, &usual_);
-        std::signal(SIGXFSZ, handler_);
-    }
-    FullDisk(const FullDisk&) = delete;
-    FullDisk& operator=(const FullDisk&) = delete;
-
-private:
-    void (*handler_)(int);
-    rlimit usual_{};
 };
 
 }  // namespace memberlist::serf

@@ -1,11 +1,9 @@
 #include "serf/snapshot_writer.hpp"
 
-#include <sys/resource.h>
 #include <sys/stat.h>
 
-#include <csignal>
-
 #include "support/catch.hpp"
+#include "unit/serf/full_disk.hpp"
 #include "unit/serf/snapshot_folder.hpp"
 
 namespace memberlist::serf::snapshot_writer_test {
