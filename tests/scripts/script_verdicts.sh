@@ -63,7 +63,7 @@ ends_with 1 "FAIL: the build failed.* demo demo-member go_peer" demo --label blu
 prepares "installs <>.*build dev memberlist-agent memberlist-debug-members go_peer" full
 prepares "installs <>" udp-only
 prepares "installs <old-peers>" old-peers
-prepares "installs <old-peers>.*build dev .*-codec .*-ping .*-recv go_peer go_serf datacenter"
+prepares "installs <old-peers>.*build dev .*-codec .*-ping .*-recv go_peer go_serf datacenter go_scheduler( |\$)"
 prepares "^FAIL: no memberlist-agent" basic --bin /nowhere
 
 # ---- several at a time ----

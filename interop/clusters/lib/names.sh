@@ -32,11 +32,16 @@ add_targets_of() {
         old-peers) targets+=(memberlist-debug-codec memberlist-debug-ping) packages=old-peers ;;
         guest) packages=old-peers ;;
         transports) targets+=(memberlist-debug-{members,ping,recv}) packages=old-peers ;;
-        swap) targets+=(example_ported_registry) go_targets+=(go_serf) ;;
+        swap) targets+=(example_ported_registry) && add_go_targets go_serf ;;
         swap-short) targets+=(example_ported_registry) ;;
-        scheduler) targets+=(example_scheduler) go_targets+=(go_scheduler go_serf) ;;
-        serf | serf-*) go_targets=(go_peer go_serf datacenter) ;;
+        scheduler) targets+=(example_scheduler) && add_go_targets go_scheduler go_serf ;;
+        serf | serf-*) add_go_targets go_serf datacenter ;;
     esac
+}
+
+add_go_targets() {
+    local target
+    for target in "$@"; do is_among "$target" "${go_targets[@]}" || go_targets+=("$target"); done
 }
 
 # command_of NAME: sets `command` to the script and the arguments that run it. Most names are the
