@@ -15,6 +15,7 @@ from certificates import Certificates
 from harness import (
     ADDED,
     MESSAGES,
+    NEWS_SECONDS,
     Figure,
     Run,
     SentBytes,
@@ -157,7 +158,7 @@ def measure_cluster(run: Run, sent: SentBytes, port: int, has_agents: bool) -> O
             run.start_agent(f"~cpp-{other}", other, [port], ["--push-pull-interval", "60s", *run.agent_flags])
         else:
             Alertmanager(run, other, port, webhook)
-    run.wait_until("the cluster has settled", lambda: first.is_ready() and second.is_ready())
+    run.wait_until("the cluster has settled", lambda: first.is_ready() and second.is_ready(), NEWS_SECONDS)
     before = first.sent_bytes(sent)
     if has_agents:
         try_broadcast(run, added[0])

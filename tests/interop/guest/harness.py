@@ -21,6 +21,9 @@ from processes import kill, poll, start
 ADDED = 6
 MESSAGES = 30  # silences or user events
 LATE_SECONDS = 1.5
+# Gossip can miss a member, which then learns the news from a push/pull. Among Alertmanagers, the
+# first push/pull comes up to two minutes after the start.
+NEWS_SECONDS = 240
 # Alertmanager logs memberlist's own warnings at debug level.
 WARNING = re.compile(r"level=(warn|error)|\[(WARN|ERR)")
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))

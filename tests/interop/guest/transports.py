@@ -17,7 +17,7 @@ from typing import Any
 from alertmanager import Alertmanager, Webhook, use_tls
 from certificates import Certificates
 from dskit import DskitNode
-from harness import HTTP, WARNING, Run, read_metric
+from harness import HTTP, NEWS_SECONDS, WARNING, Run, read_metric
 from healthy import check_alertmanager, check_dskit
 
 LABEL = ["--label", "blue"]
@@ -72,11 +72,11 @@ class Trial:
         self.start_go(self.port, None)
         for port in agents:
             self.run.start_agent(self.process_name(port), port, [self.port], self.run.agent_flags)
-        self.run.wait_until("the agents are members", lambda: len(self.states(self.agent_port)) == 4)
+        self.run.wait_until("the agents are members", lambda: len(self.states(self.agent_port)) == 4, NEWS_SECONDS)
         self.start_go(self.port + 1, self.agent_port)
         self.start_go(self.port + 2, self.port)
         everybody = dict.fromkeys([*range(self.port, self.port + 3), *agents], "alive")
-        self.run.wait_until("all see all", lambda: all(self.states(port) == everybody for port in everybody))
+        self.run.wait_until("all see all", lambda: all(self.states(port) == everybody for port in everybody), NEWS_SECONDS)
 
     def stay_quiet(self, seconds: int) -> None:
         self.run.pause(seconds)
@@ -126,7 +126,7 @@ class Trial:
                 self.await_state(viewer, port, state)
 
     def await_state(self, viewer: int, port: int, state: str) -> None:
-        self.run.wait_until(f"{viewer} sees {port} as {state}", lambda: self.states(viewer).get(port) == state, 240)
+        self.run.wait_until(f"{viewer} sees {port} as {state}", lambda: self.states(viewer).get(port) == state, NEWS_SECONDS)
 
     def leave_nothing_behind(self) -> None:
         """Looks at an Alertmanager that is alone, so that all its traffic and connections are ours."""
