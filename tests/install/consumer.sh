@@ -118,7 +118,7 @@ check_examples() {
     local installed=$prefix/share/doc/memberlist/examples file
     diff -r -x build -x __pycache__ "$source/examples" "$installed" >log || fail "the installed examples differ: $(<log)"
     configure few -S "$installed" -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_DISABLE_FIND_PACKAGE_{Re2,spdlog}=ON || fail "$(<few.log)"
-    { grep -q 'Left out spdlog.cpp: this needs spdlog' few.log && grep -q 'Left out .*serf_tags.cpp: this needs the component serf' few.log; } ||
+    { grep -q 'Left out spdlog.cpp: this needs spdlog' few.log && grep -q 'Left out .*serf_tags.cpp[^:]*: this needs the component serf' few.log; } ||
         fail "$(<few.log)"
     echo "ok      examples whose libraries are missing are left out"
 
