@@ -152,8 +152,8 @@ expect "the rotation resumes as it has said" 0 "^no member has the key [0-9a-f]{
 : >"$dir/followed.out"
 env SERF_RPC_AUTH=secret "$program" serf --rpc "$rpc" events >"$dir/followed.out" 2>"$dir/followed.log" & followed=$!
 within 60 reaches followed "${a[@]}" event last || give_up_on followed last
-# Sets `problem`. The command must come before the leave is over. A further attempt restarts b with a
-# longer leave, because the command can take longer to start than the usual leave lasts.
+# Sets `problem`. The command must come before the leave is over. A further attempt restarts b with
+# a longer leave, because the command can take longer to start than the usual leave lasts.
 leave_delay=1
 leave_goes_on() {
     if [[ -z "${pid[b]:-}" ]]; then
