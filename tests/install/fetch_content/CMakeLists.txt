@@ -4,7 +4,7 @@ project(hello LANGUAGES CXX)
 include(FetchContent)
 FetchContent_Declare(memberlist
     GIT_REPOSITORY https://git.example.org/memberlist.git
-    GIT_TAG 30f14a6d45753352918f806e49e75059cb8f0548)  # version 0.7.0
+    GIT_TAG v0.8.0)
 FetchContent_MakeAvailable(memberlist)
 add_executable(hello hello.cpp)
 target_link_libraries(hello PRIVATE memberlist::memberlist)
