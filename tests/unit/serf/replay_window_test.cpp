@@ -81,18 +81,18 @@ TEST_CASE("joins beside that of the seeds cut off gossip at their lowest clock, 
     CHECK(cutoff.for_history() == 9);
 }
 
-TEST_CASE("a join is a reunion if the peer knows us, and has a member that we miss or no stranger") {
+TEST_CASE("a join is a reunion if the peer knows us, and another member that we know") {
     Fixture ours;
     Fixture theirs;
     const auto is_ours = [&](std::string_view name) {
         return is_reunion(theirs.core->state(), name, ours.core->context().members);
     };
     ours.join("a");
+    theirs.join("stranger");
+    CHECK_FALSE(is_ours("us"));
     theirs.join("a");
     CHECK(is_ours("us"));
     CHECK_FALSE(is_ours("unknown"));
-    theirs.join("stranger");
-    CHECK_FALSE(is_ours("us"));
     ours.lose("a");
     CHECK(is_ours("us"));
 }
@@ -102,11 +102,22 @@ TEST_CASE("while a seed is missing, only a reunion that the application has not 
     ReplayWindow window(true, false);
     window.on_joined(start, address_of("a"));
     window.on_seeds_tried(failed_at("seed"), f.core->context().members);
-    CHECK(window.old_events(start + 1min, [] { return true; }) == OldEvents::report);
-    CHECK(window.old_events(start + 1min, [] { return false; }) != OldEvents::report);
-    CHECK(window.old_events(start + 1s, [] { return true; }) != OldEvents::report);
+    const auto reports = [&](TimePoint now, bool is_ours) {
+        return window.on_state(now, true, [&] { return is_ours; }) == OldEvents::report;
+    };
+    CHECK_FALSE(reports(start + 1min, true));  // our first state is no reunion
+    CHECK(reports(start + 1min, true));
+    CHECK_FALSE(reports(start + 1min, false));
+    CHECK_FALSE(reports(start + 1s, true));
     window.begin_join(false);
-    CHECK(window.old_events(start + 1min, [] { return true; }) != OldEvents::report);
+    CHECK_FALSE(reports(start + 1min, true));
+}
+
+TEST_CASE("while a join is due, the first state counts as the join's, and later ones do not") {
+    const bool replays = GENERATE(false, true);
+    ReplayWindow window(true, replays);
+    CHECK((window.on_state(start, false, [] { return true; }) == OldEvents::report) == replays);
+    CHECK(window.on_state(start, false, [] { return true; }) == OldEvents::report);
 }
 
 TEST_CASE("a node that never reached its seed handles the events of a partition") {

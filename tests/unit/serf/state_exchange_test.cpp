@@ -45,7 +45,7 @@ Names events_from(BytesView state) {
 TEST_CASE("a join that asks for a replay reports the events in the state of a stranger") {
     ReplayWindow window(true, false);
     window.begin_join(true);
-    CHECK(window.old_events(TimePoint(1h), [] { return false; }) == OldEvents::report);
+    CHECK(window.on_state(TimePoint(1h), true, [] { return false; }) == OldEvents::report);
 }
 
 TEST_CASE("of a state with more times than our history holds, the latest are reported") {
