@@ -4,8 +4,8 @@
 // When events are coalesced, each member is reported with its last change only, except that a join
 // followed by an update is reported as both. Of the user events with the same name, only those with
 // the latest time are reported. Large batches are reported in pieces, so that the node can answer
-// pings in between. User events and queries that are reported together are in the order of their
-// Lamport times. Not thread-safe.
+// pings in between. User events that are reported together come before the queries, and each kind
+// is in the order of its Lamport times. Not thread-safe.
 #pragma once
 
 #include <functional>
@@ -29,8 +29,7 @@ public:
     void flush(TimePoint now, FlushUserEvents);
     // Reports all that is collected, because the node is about to stop.
     void flush_all();
-    // Sorts the user events and queries in the outputs by Lamport time. Call it before the outputs
-    // are taken.
+    // Sorts the user events and queries in the outputs. Call it before the outputs are taken.
     void sort_outputs();
 
 private:

@@ -44,7 +44,7 @@ TEST_CASE("events that are sent back to back reach another member in that order"
     CHECK(nodes[1].notes->events == sent);
 }
 
-TEST_CASE("the events and the queries of a packet are each reported by their times") {
+TEST_CASE("the events of a packet are reported before its queries, and each kind by its times") {
     Fixture f;
     const Bytes address{10, 0, 0, 1};
     const auto receive_query = [&](LamportTime time, std::string_view name) {
@@ -61,7 +61,15 @@ TEST_CASE("the events and the queries of a packet are each reported by their tim
     receive_event(f, 1, "e", "a");
     receive_event(f, 2, "e", "b");
     CHECK(f.told() ==
-          Names{"query first", "query second", "user e a", "member-join a", "user e b", "user e c"});
+          Names{"user e a", "user e b", "user e c", "member-join a", "query first", "query second"});
+}
+
+TEST_CASE("a node reports its own queries and events in the order in which it has sent them") {
+    Fixture f;
+    REQUIRE(f.core->ask(f.now, "before", {}, {}));
+    REQUIRE(f.core->send_event(f.now, "e", as_bytes("a"), false));
+    REQUIRE(f.core->ask(f.now, "after", {}, {}));
+    CHECK(f.told() == Names{"query before", "user e a", "query after"});
 }
 
 TEST_CASE("queries and events are passed on newest first, because Go reads a packet backwards") {
