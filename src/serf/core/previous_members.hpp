@@ -1,6 +1,7 @@
-// PreviousMembers: the members from before our restart that we have not heard of since. They stay
-// in the snapshot, and memberlist's reconnector may dial them, until they are found or given up.
-// Not thread-safe.
+// PreviousMembers: the members from before our restart that we have not heard of since.
+// Memberlist's reconnector may dial them until they are found or given up. They stay in the
+// snapshot as long, except that the file forgets the failed ones once we have found a peer. Not
+// thread-safe.
 #pragma once
 
 #include <map>
@@ -25,6 +26,9 @@ public:
     bool contains(std::string_view name) const { return members_.contains(name); }
     // Returns false if there was no such member.
     bool remove(std::string_view name);
+    // Call it whenever another node becomes a member. The first call returns the snapshot lines
+    // that forget the failed members.
+    std::string on_peer_found(TimePoint now);
     // Gives up the members that we have waited for too long, and returns the snapshot lines that
     // forget them. Call it from time to time while we have peers; a node that is alone gives up
     // nobody.

@@ -115,14 +115,32 @@ TEST_CASE("a warning about names that stay too long is repeated once a minute") 
     CHECK(take<WriteLog>(f).size() == 3);  // at once, after 15 s, and after 75 s
 }
 
-TEST_CASE("a leave is sent to each member only in a cluster of fewer than ten") {
-    for (const int members : {9, 10}) {
-        Fixture f;
-        for (int i = 1; i < members; ++i) f.join("m" + std::to_string(i));
-        f.core->leave(f.now);
-        CHECK(f.sent().size() == (members == 9 ? 8U : 0U));
-        CHECK(f.gossip() == 1);
-    }
+TEST_CASE("a leave is sent to each member after its gossip, and only in a cluster of fewer than ten") {
+    const int members = GENERATE(9, 10);
+    const std::size_t told = members == 9 ? 8U : 0U;
+    Fixture f;
+    for (int i = 1; i < members; ++i) f.join("m" + std::to_string(i));
+    f.leave_intent(1, "m1");  // a member that is leaving, too, needs the intent as well
+    const LamportTime intent = f.core->stats().member_time;
+    f.core->leave(f.now);
+    CHECK(f.sent().empty());
+    CHECK(f.core->stats().queued_intents == 2);
+    f.core->on_intent_sent(f.now, intent);
+    const std::vector<SendMessage> first = f.sent();
+    CHECK(first.size() == told);
+    for (const SendMessage& sent : first)
+        CHECK(decode_body<LeaveIntent>(BytesView(sent.message).subspan(1))->time > intent);
+    f.pass(1s);
+    CHECK(f.sent().size() == told);
+}
+
+TEST_CASE("a silent leave is sent to nobody") {
+    Fixture f;
+    f.join("a");
+    f.core->leave(f.now, true);
+    f.core->on_intent_sent(f.now, take<IntentSent>(f).at(0).intent);
+    f.pass(1s);
+    CHECK(f.sent().empty());
 }
 
 TEST_CASE("a leave sends one intent, and goes on only when that one has been sent") {

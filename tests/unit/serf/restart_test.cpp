@@ -219,7 +219,8 @@ TEST_CASE("a node does not join a stranger at the address of a failed member") {
     CHECK_FALSE(r.finds(a, "x", 5min));
 }
 
-TEST_CASE("failed members stay in a rewritten snapshot until the reconnect timeout") {
+TEST_CASE(
+    "a rewritten snapshot keeps the failures of this run until the reconnect timeout, and no earlier one") {
     Restarts r;
     r.folder.write("# answered: p\n# failed: p " + Restarts::address("p") + '\n', "a");
     Config config = r.with_snapshot("a");
@@ -234,9 +235,48 @@ TEST_CASE("failed members stay in a rewritten snapshot until the reconnect timeo
         r.network.run_for(1ms);
     }
     CHECK(r.folder.read("a").size() < before + 100'000);
-    CHECK(r.snapshot("a").failed.size() == 2);
+    CHECK(r.snapshot("a").failed == std::map<std::string, std::string>{{"c", Restarts::address("c")}});
     r.network.run_for(12min);
     CHECK(r.snapshot("a").failed.empty());
+}
+
+TEST_CASE("the snapshot forgets earlier failures as soon as the node has a peer, but the node dials on") {
+    Restarts r;
+    r.folder.write("# answered: p\n# failed: p " + Restarts::address("p") + '\n', "a");
+    TestNode a = r.start(r.with_snapshot("a"));
+    r.network.run_for(10min);
+    CHECK(r.snapshot("a").failed.size() == 1);
+    TestNode b = create(r.network, Restarts::without_snapshot("b"));
+    REQUIRE(b.serf.join({Restarts::address("a")}));
+    r.network.run_for(100ms);
+    CHECK(r.snapshot("a").failed.empty());
+    CHECK(r.snapshot("a").nodes.contains("b"));
+    const TestNode p = r.start(Restarts::without_snapshot("p"));
+    CHECK(r.finds(a, "p", 5min));
+}
+
+TEST_CASE("a node that restarts within each reconnect timeout does not dial a failed member for ever") {
+    Restarts r;
+    const auto start = [&](Config config) {
+        config.node.secret_key = Bytes(16, 7);
+        config.reconnect_timeout = 10min;
+        return r.start(std::move(config));
+    };
+    const TestNode server = start(Restarts::without_snapshot("s"));
+    TestNode nightly = start(r.with_snapshot("n", {Restarts::address("s")}));
+    start(Restarts::without_snapshot("p", {Restarts::address("n")})).serf.shutdown();
+    const auto restart = [&] {
+        r.network.run_for(5min);
+        nightly.serf.shutdown();
+        nightly = start(r.with_snapshot("n"));
+    };
+    for (int night = 0; night < 4; ++night) restart();
+    Config foreign = Restarts::without_snapshot("p");
+    foreign.node.name = "staging";
+    const TestNode staging = start(foreign);
+    restart();
+    CHECK(status_of(server, "n") == MemberStatus::alive);
+    CHECK_FALSE(r.finds(server, "staging", 5min));
 }
 
 TEST_CASE("a node with company dials previous members once, and failed ones again") {

@@ -120,9 +120,10 @@ TEST_CASE("the snapshot of a leaving node ends before the first event that it ha
     SECTION("until that event arrives") { CHECK(lines_for_event(514) == "event-clock: 515\n"); }
     SECTION("also after the leave is over") {
         core.on_intent_sent(now, intent);
-        core.on_deadline(now);
-        core.on_node_left(now);
-        core.on_deadline(now + config.leave_propagate_delay);
+        const TimePoint settled = now + std::chrono::seconds(1);
+        core.on_deadline(settled);
+        core.on_node_left(settled);
+        core.on_deadline(settled + config.leave_propagate_delay);
         REQUIRE(std::holds_alternative<LeaveOver>(core.take_outputs().back()));
         CHECK(parse_snapshot(core.snapshot(), true).clocks.event_clock == 513);
     }
