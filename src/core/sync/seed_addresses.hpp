@@ -1,10 +1,12 @@
 // SeedAddresses: tracks which of the seeds' IP addresses may have passed to another cluster. Part
-// of the Reconnector. A host name has no entry, because we trust the operator to keep it pointing
+// of the Reconnector. A host name has no History, because we trust the operator to keep it pointing
 // at our cluster.
 #pragma once
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <utility>
 
 #include "core/state/attempt.hpp"
 #include "memberlist/address.hpp"
@@ -39,6 +41,11 @@ public:
         }
     }
 
+    // Sets the addresses of the seeds that get no regular checks (Config::seed_rejoin_interval),
+    // including the addresses of host names.
+    void set_unchecked(std::set<SocketAddress> addresses) { unchecked_ = std::move(addresses); }
+    bool is_unchecked(const SocketAddress& address) const { return unchecked_.contains(address); }
+
     Seed& at(const SocketAddress& address) { return seeds_.at(address); }
     bool may_be_reused(const SocketAddress& address) const {
         const auto found = seeds_.find(address);
@@ -51,6 +58,7 @@ public:
 
 private:
     std::map<SocketAddress, Seed> seeds_;
+    std::set<SocketAddress> unchecked_;
 };
 
 }  // namespace memberlist::core

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "base/assert.hpp"
@@ -20,6 +21,12 @@ std::optional<SocketAddress> literal_of(const std::string& text, const EndpointC
     const auto seed = Seed::parse(text, config.swim.default_port);
     const auto literal = seed ? seed->literal_address() : seed.error();
     return literal ? *literal : std::nullopt;
+}
+
+std::set<SocketAddress> addresses_of(const RunningJoin& join) {
+    std::set<SocketAddress> addresses;
+    for (const auto& [address, attempt] : join.addresses()) addresses.insert(address);
+    return addresses;
 }
 
 // The seeds lead only to this node. A seed without a port takes our port, and if that is an unusual
@@ -163,6 +170,8 @@ void SeedPolicy::on_join_over(JoinId id, const JoinPlan& plan, const RunningJoin
     MEMBERLIST_ASSERT(join.is_complete());
     const JoinSummary summary = join.summary();
     if (plan.kind == JoinKind::alone) rejections_ = join.rejections();
+    if (plan.kind == JoinKind::alone && config_.seed_rejoin_interval == Duration::zero())
+        swim_.reconnector().seeds().set_unchecked(addresses_of(join));
     if (plan.delays_founding) last_delayed_ = id;
     if (summary.joined > 0) {
         status_ = SeedStatus::accepted;

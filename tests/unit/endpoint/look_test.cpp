@@ -19,7 +19,7 @@ struct Listed {
 // "n0" at 10.0.0.1:7946 joined "n1" at 10.0.0.2:7946, which then died. n0 looks for it.
 class Seeker {
 public:
-    Seeker() : endpoint_(config(), Rng(1), entropy_, {}, Logger{}) {
+    Seeker() : endpoint_(config(), Rng(1), entropy_, {}, warnings_log()) {
         step([&](auto& out) { endpoint_.start(now_, out); });
         step([&](auto& out) { endpoint_.begin(now_, OpId{1}, endpoint::Join{{"10.0.0.2:7946"}}, out); });
         connect();
@@ -55,8 +55,8 @@ public:
     void receive(const Bytes& message) {
         step([&](auto& out) { endpoint_.on_stream_data(now_, dialed.back(), message, out); });
     }
-    void refuse() {
-        const auto error = std::make_error_code(std::errc::connection_refused);
+    void refuse() { close(std::make_error_code(std::errc::connection_refused)); }
+    void close(std::error_code error) {
         step([&](auto& out) { endpoint_.on_stream_closed(now_, dialed.back(), error, out); });
     }
     void wait(Duration duration) {
@@ -75,8 +75,12 @@ public:
     std::uint64_t drops() const { return endpoint_.state().drops.total(); }
 
     std::vector<StreamId> dialed;
+    std::string warnings;
 
 private:
+    Logger warnings_log() {
+        return {[this](const LogRecord& record) { warnings += render(record); }, LogLevel::warn};
+    }
     static endpoint::EndpointConfig config() {
         endpoint::EndpointConfig config;
         config.local.name = "n0";
@@ -149,4 +153,13 @@ TEST_CASE("a look that fails is repeated later") {
     seeker.wait(46s);
     CHECK(seeker.dialed.size() >= 2);
     CHECK(seeker.members() == 1);
+}
+
+TEST_CASE("a peer that hangs up may have another key, but not one whose answer breaks off") {
+    Seeker seeker;
+    seeker.connect();
+    const bool has_begun = GENERATE(false, true);
+    if (has_begun) seeker.receive({static_cast<std::uint8_t>(wire::MessageType::push_pull)});
+    seeker.close(GENERATE(std::error_code(), std::make_error_code(std::errc::connection_reset)));
+    CHECK((seeker.warnings.find("do the key and the label match?") == std::string::npos) == has_begun);
 }

@@ -123,4 +123,39 @@ TEST_CASE("Serf never dials a failed member that it knows only from gossip") {
     CHECK(nodes[1].serf.memberlist().stats().heal_attempts == 0);
 }
 
+TEST_CASE("a stranger at a failed seed's address gets a warning, unless a check of the seeds will join it") {
+    std::string warnings;
+    Network network;
+    const SocketAddress address = SocketAddress::parse("10.0.0.9:7946").value();
+    TestNode seed = create_at(network, "seed", address);
+    const TestNode other = create(network, named("other"));
+    REQUIRE(seed.serf.join({"other"}));
+    Config config = named("guest");
+    config.node.log = [&](const LogRecord& record) {
+        if (record.level == LogLevel::warn) warnings += render(record);
+    };
+    config.node.seed_rejoin_interval = 0s;
+    bool warns = true;
+    SECTION("the seed is an IP address") { config.node.seeds = {address.to_string()}; }
+    SECTION("the seed is a host name") { config.node.seeds = {"seed"}; }
+    SECTION("the address is no seed's") {
+        config.node.seeds = {"other"};
+        warns = false;
+    }
+    SECTION("the seeds are checked") {
+        config.node.seeds = {address.to_string()};
+        config.node.seed_rejoin_interval = 5min;
+        warns = false;
+    }
+    const TestNode guest = create(network, config);
+    network.run_for(30s);
+    seed.serf.shutdown();
+    network.run_for(2min);
+    seed = create_at(network, "replacement", address);
+    network.run_for(10min);
+    const bool is_checked = config.node.seed_rejoin_interval > 0s;
+    CHECK((status_of(guest, "replacement") == MemberStatus::alive) == is_checked);
+    CHECK((warnings.find("'memberlist-agent join 10.0.0.9:7946'") != warnings.npos) == warns);
+}
+
 }  // namespace memberlist::serf::reconnect_test
