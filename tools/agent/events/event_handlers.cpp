@@ -158,8 +158,8 @@ ShellCommand shell_command_for(const serf::Event& event, const std::string& ours
 }
 
 EventHandlers::EventHandlers(std::vector<EventHandler> handlers, Duration timeout, Logger log,
-                             MetricsSink& metrics)
-    : timeout_(timeout), log_(std::move(log)), metrics_(metrics) {
+                             MetricsSink& metrics, Duration warn_after)
+    : timeout_(timeout), warn_after_(warn_after), log_(std::move(log)), metrics_(metrics) {
     replace(std::move(handlers));
     thread_ = start_worker([this](const std::stop_token& stop) { run(stop); });
 }
@@ -265,7 +265,6 @@ void EventHandlers::run(const std::stop_token& stop) {
 bool EventHandlers::run_all(Waiting& next, const std::stop_token& stop) const {
     ShellCommand command =
         shell_command_for(next.event, next.serf.memberlist().local_node().name, next.serf.tags());
-    command.timeout = timeout_;
     // Keep more output than a query's answer may have, so that an oversized answer is refused
     // instead of being cut.
     if (std::holds_alternative<serf::Query>(next.event)) command.output_bytes_kept = 65'536;
@@ -282,10 +281,19 @@ bool EventHandlers::run_all(Waiting& next, const std::stop_token& stop) const {
 
 // Runs one handler, and sends its output as the answer if the event is a query. Returns false if a
 // stop request has ended the handler.
-bool EventHandlers::run_one(const ShellCommand& command, Waiting& next, const std::stop_token& stop) const {
+bool EventHandlers::run_one(ShellCommand command, Waiting& next, const std::stop_token& stop) const {
     const std::string about =
         "--event-handler " + render_text(command.command, payload_bytes_shown, TextForm::printable) +
         " for " + render_text(event_subject(next.event), name_bytes_shown, TextForm::field) + ": ";
+    command.timeout = timeout_;
+    if (timeout_ == Duration::zero()) {
+        command.timeout = warn_after_;
+        command.on_overdue = [&] {
+            const auto seconds = std::chrono::ceil<std::chrono::seconds>(warn_after_).count();
+            log_.warn(about + "is still running after " + std::to_string(seconds) +
+                      " s, and later events wait for it; --event-handler-timeout sets a limit");
+        };
+    }
     const auto result = run_shell(command, stop);
     if (!result) {
         log_.warn(about + result.error().message());

@@ -23,8 +23,10 @@ namespace memberlist::agent {
 // Thread-safe.
 class EventHandlers {
 public:
-    // `metrics` outlives this object.
-    EventHandlers(std::vector<EventHandler> handlers, Duration timeout, Logger log, MetricsSink& metrics);
+    // A command is killed after `timeout`. If that is zero, a command may take any time, and the log
+    // warns of it after `warn_after`. `metrics` outlives this object.
+    EventHandlers(std::vector<EventHandler> handlers, Duration timeout, Logger log, MetricsSink& metrics,
+                  Duration warn_after = std::chrono::minutes(1));
     // Kills the running command, drops the queued events, and logs both.
     ~EventHandlers();
     EventHandlers(const EventHandlers&) = delete;
@@ -60,10 +62,11 @@ private:
     Room& room_for(const serf::Event& event);
     void run(const std::stop_token& stop);
     bool run_all(Waiting& next, const std::stop_token& stop) const;
-    bool run_one(const ShellCommand& command, Waiting& next, const std::stop_token& stop) const;
+    bool run_one(ShellCommand command, Waiting& next, const std::stop_token& stop) const;
     void log_drops();
 
     const Duration timeout_;
+    const Duration warn_after_;
     const Logger log_;
     MetricsSink& metrics_;
     mutable std::mutex mutex_;  // guards the members below

@@ -168,11 +168,17 @@ private:
     int pause_ms_ = 1;
 };
 
-ShellEnd await_shell(ChildProcess& shell, ShellPipes& pipes, Duration timeout, const std::stop_token& stop) {
+ShellEnd await_shell(ChildProcess& shell, ShellPipes& pipes, const ShellCommand& command,
+                     const std::stop_token& stop) {
     const auto start = std::chrono::steady_clock::now();
+    bool is_overdue = false;
     for (; !shell.has_ended(); pipes.exchange()) {
         if (stop.stop_requested()) return ShellEnd::stopped;
-        if (std::chrono::steady_clock::now() - start > timeout) return ShellEnd::timed_out;
+        if (!is_overdue && std::chrono::steady_clock::now() - start > command.timeout) {
+            if (!command.on_overdue) return ShellEnd::timed_out;
+            is_overdue = true;
+            command.on_overdue();
+        }
         if (pipes.has_printed_too_much()) return ShellEnd::printed_too_much;
     }
     return ShellEnd::exited;
@@ -187,7 +193,7 @@ Result<ShellResult> run_shell(const ShellCommand& command, const std::stop_token
     ShellPipes pipes(command);
     ChildProcess shell;
     if (const int error = pipes.start(command, shell); error != 0) return system_error(error);
-    const ShellEnd end = await_shell(shell, pipes, command.timeout, stop);
+    const ShellEnd end = await_shell(shell, pipes, command, stop);
     if (end != ShellEnd::exited) shell.kill_group();
     const int exit_code = shell.wait();
     const auto last = std::chrono::steady_clock::now() + last_output_time;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -19,6 +20,8 @@ struct ShellCommand {
     Duration timeout{};
     /// How much of the end of the output is kept. Go's agent keeps the same amount.
     std::size_t output_bytes_kept = 8'192;
+    /// If set, the command is not killed at `timeout`. This function is called once instead.
+    std::function<void()> on_overdue{};
 };
 
 // A command that prints more is taken for an endless loop.

@@ -23,7 +23,8 @@ namespace {
 // Handlers in a folder of their own. `AWAIT` in a command waits until open_gate() is called.
 class HandlerBench {
 public:
-    explicit HandlerBench(const std::vector<std::string>& texts) {
+    explicit HandlerBench(const std::vector<std::string>& texts,
+                          Duration timeout = memberlist::test::patience) {
         ::signal(SIGPIPE, SIG_IGN);
         REQUIRE(::mkdtemp(folder_.data()) != nullptr);
         std::vector<EventHandler> all;
@@ -36,8 +37,8 @@ public:
             const std::lock_guard lock(mutex_);
             log_ += std::string(log_level_name(record.level)) + ' ' + render(record) + '\n';
         };
-        handlers_ = std::make_unique<EventHandlers>(all, memberlist::test::patience,
-                                                    Logger(keep, LogLevel::debug), metrics_);
+        handlers_ = std::make_unique<EventHandlers>(all, timeout, Logger(keep, LogLevel::debug), metrics_,
+                                                    /*warn_after=*/std::chrono::milliseconds(1));
     }
     ~HandlerBench() {
         stop();
@@ -172,6 +173,24 @@ TEST_CASE("a handler runs once for each entry of its filter that matches, as in 
     bench.send("a");
     REQUIRE(bench.finish());
     CHECK(bench.file("seen") == "any\nboth\nboth\nall\n");
+}
+
+TEST_CASE("a handler without a time limit runs to its end, with one warning", "[tools][loopback]") {
+    HandlerBench bench({"user=AWAIT; echo done >seen"}, Duration::zero());
+    bench.send("deploy");
+    REQUIRE(memberlist::test::eventually([&] { return !bench.logged("is still running").empty(); }));
+    bench.open_gate();
+    REQUIRE(bench.finish());
+    CHECK(bench.file("seen") == "done\n");
+    CHECK(bench.logged("WARN").size() == 1);
+}
+
+TEST_CASE("a handler with a time limit is killed when that has passed", "[tools][loopback]") {
+    HandlerBench bench({"user=AWAIT; echo done >seen"}, std::chrono::milliseconds(50));
+    bench.send("deploy");
+    REQUIRE(bench.finish());
+    CHECK(bench.logged("took longer than --event-handler-timeout and was killed").size() == 1);
+    CHECK(bench.logged("is still running").empty());
 }
 
 TEST_CASE("a handler inherits no descriptors", "[tools][loopback]") {

@@ -133,6 +133,15 @@ TEST_CASE("a template that lists every key with its zero value gives Serf's defa
     CHECK(started({"--serf"}).leaves_on_terminate);
 }
 
+TEST_CASE("handlers have no time limit with Serf's defaults, and a minute without them", "[tools]") {
+    const auto timeout = [](const Words& words) { return started(words).serf.handler_timeout; };
+    CHECK(timeout({"agent"}) == Duration::zero());
+    CHECK(timeout({"--serf-defaults"}) == Duration::zero());
+    CHECK(timeout({"agent", "--event-handler-timeout", "5s"}) == std::chrono::seconds(5));
+    CHECK(timeout({"--serf"}) == std::chrono::minutes(1));
+    CHECK(timeout({"--serf", "--event-handler-timeout", "0"}) == Duration::zero());
+}
+
 TEST_CASE("every setting of Serf that we support leads to one of our options", "[tools]") {
     CLI::App app;
     add_agent_options(app);
