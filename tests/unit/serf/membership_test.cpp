@@ -115,7 +115,8 @@ TEST_CASE("a warning about names that stay too long is repeated once a minute") 
     CHECK(take<WriteLog>(f).size() == 3);  // at once, after 15 s, and after 75 s
 }
 
-TEST_CASE("a leave is sent to each member after its gossip, and only in a cluster of fewer than ten") {
+TEST_CASE(
+    "a leave is sent to each member before and after its gossip, and only in a cluster of fewer than ten") {
     const int members = GENERATE(9, 10);
     const std::size_t told = members == 9 ? 8U : 0U;
     Fixture f;
@@ -123,7 +124,7 @@ TEST_CASE("a leave is sent to each member after its gossip, and only in a cluste
     f.leave_intent(1, "m1");  // a member that is leaving, too, needs the intent as well
     const LamportTime intent = f.core->stats().member_time;
     f.core->leave(f.now);
-    CHECK(f.sent().empty());
+    CHECK(f.sent().size() == told);
     CHECK(f.core->stats().queued_intents == 2);
     f.core->on_intent_sent(f.now, intent);
     const std::vector<SendMessage> first = f.sent();

@@ -117,6 +117,23 @@ TEST_CASE("a join through a leaving member does not turn its leave into a failur
     CHECK(failures_reported_by(nodes) == 0);
 }
 
+TEST_CASE("a leave in a small cluster ends as one, although packets overtake each other or it is cut short") {
+    Story story(GENERATE(range(1U, 21U)));
+    auto nodes = cluster(story.network, 9, 1min);
+    story.gap(1s);
+    SECTION("packets overtake each other") {
+        story.network.set_quality({.delay = 40ms, .jitter = 80ms});
+        REQUIRE(nodes[0].serf.leave());
+    }
+    SECTION("the process is stopped early") {
+        nodes[0].serf.start_leave([](std::error_code) {});
+        story.network.run_for(10ms);
+    }
+    nodes[0].serf.shutdown();
+    story.network.run_for(30s);
+    CHECK(failures_reported_by(nodes) == 0);
+}
+
 TEST_CASE("a query that follows an event at once is answered after that event") {
     Story story(1);
     std::vector<Serf> nodes;
