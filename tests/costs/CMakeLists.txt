@@ -1,5 +1,5 @@
 # What ordinary calls cost, compared with the figures in costs.txt.
-add_executable(ordinary_calls calls.cpp main.cpp trial.cpp)
+add_executable(ordinary_calls calls.cpp main.cpp serf_calls.cpp trial.cpp)
 target_link_libraries(ordinary_calls PRIVATE memberlist::serf_testing memberlist_warnings)
 
 set(table ${CMAKE_CURRENT_SOURCE_DIR}/costs.txt)

@@ -3,27 +3,10 @@
 
 #include <tuple>
 
-#include "serf/testing.hpp"
+#include "outcomes.hpp"
 
 namespace memberlist::costs {
 namespace {
-
-using namespace std::chrono_literals;
-
-// A completion that counts a success as an outcome of a call that is made now.
-auto on_success(Trial& trial) {
-    return [&trial, called = trial.network.now()](std::error_code error, const auto&... /*value*/) {
-        if (!error) trial.note_outcome(called);
-    };
-}
-
-// The payload of a message is the time of its call.
-std::string stamp(const Trial& trial) {
-    return std::to_string(trial.network.now().time_since_epoch().count());
-}
-TimePoint time_in(BytesView payload) {
-    return TimePoint(Duration(std::stoll(std::string(as_text(payload)))));
-}
 
 // Text that compresses about as well as JSON does.
 std::string records(Trial& trial, std::size_t bytes) {
@@ -33,15 +16,6 @@ std::string records(Trial& trial, std::size_t bytes) {
         text += R"({"id":)" + id + R"(,"state":"ready"},)";
     }
     return text;
-}
-
-// Gossip takes a random time, so one trial makes twenty calls, from two members in turn.
-void repeat_gossip(Trial& trial, const std::function<void(std::size_t member)>& call) {
-    for (std::size_t i = 0; i < 20; ++i) {
-        trial.expect(trial.others());
-        call(i % 2);
-        trial.network.run_for(1s + 1ms * (trial.network.next_seed() % 200));
-    }
 }
 
 // --- membership ----------------------------------------------------------------------------------
@@ -55,8 +29,75 @@ Figures ready(Trial& trial) {
     return trial.finish();
 }
 
-// The member that leaves or crashes.
-constexpr std::size_t leaver = 1;
+Figures join(Trial& trial) {
+    trial.form();
+    trial.begin();
+    trial.config.seeds.clear();
+    Memberlist newcomer = trial.add_member();
+    return time_calls(trial, 1, 0s,
+                      [&](std::size_t) { return newcomer.join(Trial::seeds(), 5s).has_value(); });
+}
+
+Figures newcomer(Trial& trial) {
+    const std::string name = Trial::name_of(trial.members());
+    auto called = std::make_shared<TimePoint>();
+    trial.config.on_event = [&trial, name, called](const Event& event) {
+        const auto* const joined = std::get_if<NodeJoined>(&event);
+        if (joined != nullptr && joined->node.name == name) trial.note_outcome(*called);
+    };
+    trial.form();
+    trial.begin();
+    trial.expect(trial.others() + 1);
+    trial.config.on_event = nullptr;
+    *called = trial.network.now();
+    trial.add_newcomer();
+    trial.await_outcomes(1min);
+    return trial.finish();
+}
+
+Figures restart(Trial& trial) {
+    trial.form();
+    trial.begin();
+    trial.expect(1);
+    trial.config.advertise = trial.nodes[leaver].local_node().address;
+    trial.nodes[leaver].shutdown();
+    trial.network.run_for(2s);
+    trial.nodes[leaver] = trial.network.create(trial.config_of(leaver)).value();
+    trial.nodes[leaver].start_wait_until_ready(1min, on_success(trial));
+    trial.await_outcomes(1min);
+    return trial.finish();
+}
+
+Figures metadata(Trial& trial) {
+    trial.form([&](Config config) {
+        config.on_event = [&trial, name = config.name](const Event& event) {
+            const auto* const update = std::get_if<NodeUpdated>(&event);
+            if (update != nullptr && update->node.name != name)
+                trial.note_outcome(time_in(update->node.meta));
+        };
+        return trial.network.create(config).value();
+    });
+    trial.begin();
+    repeat_gossip(trial, [&](std::size_t member) {
+        trial.nodes[member].start_set_metadata(to_bytes(stamp(trial)), 10s, [](std::error_code /*error*/) {});
+    });
+    return trial.finish();
+}
+
+Figures metadata_returns(Trial& trial) {
+    trial.form();
+    trial.begin();
+    return time_calls(trial, 10, 2s, [&](std::size_t) {
+        return trial.nodes[0].set_metadata(to_bytes(stamp(trial)), 10s).has_value();
+    });
+}
+
+Figures ping(Trial& trial) {
+    trial.form();
+    trial.begin();
+    const Node target = trial.nodes[1].local_node();
+    return time_calls(trial, 10, 0s, [&](std::size_t) { return trial.nodes[0].ping(target).has_value(); });
+}
 
 struct Store final : Delegate {
     Bytes local_state(bool /*join*/) override { return to_bytes(text); }
@@ -142,17 +183,34 @@ void form_with_echo(Trial& trial) {
 Figures requests_in_turn(Trial& trial, std::size_t count, std::size_t bytes) {
     form_with_echo(trial);
     trial.begin();
-    trial.expect(count);
     const std::string payload = records(trial, bytes);
-    for (std::size_t i = 0; i < count; ++i) {
-        const TimePoint called = trial.network.now();
-        if (trial.nodes[0].request(Trial::name_of(1), "echo", payload, 2s)) trial.note_outcome(called);
-    }
-    return trial.finish();
+    return time_calls(trial, count, 0s, [&](std::size_t) {
+        return trial.nodes[0].request(Trial::name_of(1), "echo", payload, 2s).has_value();
+    });
 }
 
 Figures small_request(Trial& trial) { return requests_in_turn(trial, 200, 100); }
 Figures large_request(Trial& trial) { return requests_in_turn(trial, 3, 64'000); }
+
+Figures ask_owners(Trial& trial) {
+    return time_calls(trial, 50, 40ms, [&](std::size_t i) {
+        return trial.nodes[0].request_owner("key " + std::to_string(i), "echo", "load", 2s).has_value();
+    });
+}
+
+Figures request_owner(Trial& trial) {
+    form_with_echo(trial);
+    trial.begin();
+    return ask_owners(trial);
+}
+
+Figures owner_leaves(Trial& trial) {
+    form_with_echo(trial);
+    trial.begin();
+    trial.nodes[leaver].start_leave(10s,
+                                    [&trial](std::error_code /*error*/) { trial.nodes[leaver].shutdown(); });
+    return ask_owners(trial);
+}
 
 Figures ask_all(Trial& trial) {
     form_with_echo(trial);
@@ -185,10 +243,54 @@ Figures posts(Trial& trial) {
     return trial.finish();
 }
 
+Figures send(Trial& trial) {
+    trial.config.on_message["news"] = [](const TopicMessage& /*message*/) {};
+    trial.form();
+    trial.begin();
+    const std::string payload = records(trial, 4'000);
+    return time_calls(trial, 10, 2s, [&](std::size_t) {
+        return trial.nodes[0]
+            .send(Trial::name_of(1), "news", as_bytes(payload), SendMode::automatic, 2s)
+            .has_value();
+    });
+}
+
+Figures send_reliable(Trial& trial) {
+    trial.config.on_event = [&trial](const Event& event) {
+        if (const auto* message = std::get_if<UserMessage>(&event))
+            trial.note_outcome(time_in(message->payload));
+    };
+    trial.form();
+    trial.begin();
+    trial.expect(10);
+    // All messages carry the time of the first call, so the row also shows a call that returns late.
+    const Node to = trial.nodes[1].local_node();
+    const std::string called = stamp(trial);
+    for (int i = 0; i < 10; ++i) std::ignore = trial.nodes[0].send_reliable(to, as_bytes(called), 2s);
+    return trial.finish();
+}
+
 Figures broadcast(Trial& trial) {
     form_with_receivers(trial);
     repeat_gossip(trial,
                   [&](std::size_t member) { trial.nodes[member].broadcast("news", stamp(trial)).value(); });
+    return trial.finish();
+}
+
+Figures table_write(Trial& trial) {
+    trial.form();
+    std::vector<Table> tables;
+    std::vector<TableWatch> watches;
+    for (Memberlist& node : trial.nodes) {
+        const auto on_change = [&trial, name = node.local_node().name](const TableChange& change) {
+            if (change.value && change.member != name) trial.note_outcome(time_in(as_bytes(*change.value)));
+        };
+        watches.push_back(tables.emplace_back(node.table("services")).watch(on_change));
+    }
+    trial.network.run_for(10s);
+    trial.begin();
+    // Each write has a key of its own, so that no later write replaces it on the way.
+    repeat_gossip(trial, [&](std::size_t member) { tables[member].set(stamp(trial), stamp(trial)).value(); });
     return trial.finish();
 }
 
@@ -203,54 +305,17 @@ Figures table_sync(Trial& trial) {
     return trial.finish();
 }
 
-// --- Serf ----------------------------------------------------------------------------------------
-
-// Each member answers queries, and counts the events of others as outcomes.
-std::vector<serf::Serf> form_with_serf(Trial& trial) {
-    std::vector<serf::Serf> members;
-    trial.form([&](const Config& node) {
-        serf::Config config = serf::Config::lan();
-        config.node.name = node.name;
-        config.node.seeds = node.seeds;
-        config.node.log = node.log;
-        config.node.metrics = node.metrics;
-        config.on_event = [&trial, name = node.name](serf::Serf& self, const serf::Event& event) {
-            if (const auto* query = std::get_if<serf::Query>(&event))
-                std::ignore = self.respond(*query, as_bytes("0.7"));
-            const auto* const news = std::get_if<serf::UserEvent>(&event);
-            if (news != nullptr && news->name != name) trial.note_outcome(time_in(news->payload));
-        };
-        return members.emplace_back(serf::create_in(trial.network, config).value()).memberlist();
-    });
-    trial.begin();
-    return members;
-}
-
-Figures serf_event(Trial& trial) {
-    std::vector<serf::Serf> members = form_with_serf(trial);
-    repeat_gossip(trial, [&](std::size_t member) {
-        members[member].user_event(Trial::name_of(member), as_bytes(stamp(trial)), false).value();
-    });
-    return trial.finish();
-}
-
-Figures serf_query(Trial& trial) {
-    std::vector<serf::Serf> members = form_with_serf(trial);
-    repeat_gossip(trial, [&](std::size_t member) {
-        const auto on_reply = [&trial, member, called = trial.network.now()](const serf::QueryReply& reply) {
-            if (reply.kind == serf::QueryReply::Kind::answer && reply.from != Trial::name_of(member))
-                trial.note_outcome(called);
-        };
-        members[member].start_query("load", {}, {}, on_reply).value();
-    });
-    return trial.finish();
-}
-
 }  // namespace
 
-const std::map<std::string, Call>& calls() {
-    static const std::map<std::string, Call> all{
+Calls memberlist_calls() {
+    return {
         {"ready", ready},
+        {"join", join},
+        {"newcomer", newcomer},
+        {"restart", restart},
+        {"metadata", metadata},
+        {"metadata-returns", metadata_returns},
+        {"ping", ping},
         {"leave", leave},
         {"leave-with-state", leave_with_state},
         {"leave-returns", leave_returns},
@@ -260,11 +325,13 @@ const std::map<std::string, Call>& calls() {
         {"ask-all", ask_all},
         {"posts", posts},
         {"broadcast", broadcast},
+        {"request-owner", request_owner},
+        {"owner-leaves", owner_leaves},
+        {"send", send},
+        {"send-reliable", send_reliable},
+        {"table-write", table_write},
         {"table-sync", table_sync},
-        {"serf-event", serf_event},
-        {"serf-query", serf_query},
     };
-    return all;
 }
 
 }  // namespace memberlist::costs

@@ -11,6 +11,9 @@ namespace memberlist::costs {
 // Forms the trial's cluster, makes the call, and returns what it has cost.
 using Call = Figures (*)(Trial&);
 
-const std::map<std::string, Call>& calls();
+using Calls = std::map<std::string, Call>;
+
+Calls memberlist_calls();
+Calls serf_calls();
 
 }  // namespace memberlist::costs

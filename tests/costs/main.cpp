@@ -8,14 +8,25 @@
 #include <fstream>
 #include <iomanip>
 #include <iostream>
+#include <numeric>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 #include "calls.hpp"
 
 namespace memberlist::costs {
 namespace {
+
+const Calls& calls() {
+    static const Calls all = [] {
+        Calls both = memberlist_calls();
+        both.merge(serf_calls());
+        return both;
+    }();
+    return all;
+}
 
 struct Column {
     double Figures::*figure;
@@ -33,6 +44,7 @@ struct Row {
     std::string condition;
     std::uint64_t seeds = 0;
     Figures figures;
+    bool takes_median = false;  // of the times and bytes, because rare runs would sway their mean
 };
 
 Row parse(const std::string& line) {
@@ -40,17 +52,23 @@ Row parse(const std::string& line) {
     std::istringstream words(line);
     words >> row.call >> row.members >> row.delay_ms >> row.condition >> row.seeds;
     for (const Column& column : columns) words >> row.figures.*column.figure;
-    if (!words || !calls().contains(row.call) || row.members < 4 || row.seeds == 0)
+    const bool is_complete = !words.fail();
+    std::string last;
+    words >> last;
+    row.takes_median = last == "median";
+    const bool has_other_words = !last.empty() && !row.takes_median;
+    if (!is_complete || has_other_words || !calls().contains(row.call) || row.members < 4 || row.seeds == 0)
         throw std::runtime_error("this is no row of the table: " + line);
     return row;
 }
 
 std::string text_of(const Row& row) {
     std::ostringstream line;
-    line << std::left << std::setw(17) << row.call << std::right << std::setw(8) << row.members
+    line << std::left << std::setw(20) << row.call << std::right << std::setw(5) << row.members
          << std::setw(8) << row.delay_ms << "  " << std::left << std::setw(10) << row.condition << std::right
          << std::setw(5) << row.seeds << std::fixed << std::setprecision(1);
     for (const Column& column : columns) line << std::setw(10) << row.figures.*column.figure;
+    if (row.takes_median) line << "  median";
     return line.str();
 }
 
@@ -61,19 +79,29 @@ Condition condition_of(const std::string& word) {
     throw std::runtime_error("the condition '" + word + "' is not healthy, vanished or lossy");
 }
 
-Figures median_figures(const Row& row, std::uint64_t seed_set) {
+double average(std::vector<double> values, bool takes_median) {
+    if (values.empty()) return 0;
+    std::ranges::sort(values);
+    if (takes_median) return values[values.size() / 2];
+    return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
+}
+
+// A median would hide a minority of bad runs, so the failures are always a mean.
+Figures measure(const Row& row, std::uint64_t seed_set) {
     const Shape shape{row.members, std::chrono::milliseconds(row.delay_ms), condition_of(row.condition)};
-    std::vector<Figures> runs;
+    std::vector<double> times;
+    std::vector<double> failures;
+    std::vector<double> bytes;
     for (std::uint64_t seed = 1; seed <= row.seeds; ++seed) {
         Trial trial(shape, seed_set * row.seeds + seed);
-        runs.push_back(calls().at(row.call)(trial));
+        const Figures run = calls().at(row.call)(trial);
+        if (run.failed_percent < 100) times.push_back(run.milliseconds);
+        failures.push_back(run.failed_percent);
+        bytes.push_back(run.kilobytes);
     }
-    Figures medians;
-    for (const Column& column : columns) {
-        std::ranges::sort(runs, {}, column.figure);
-        medians.*column.figure = runs[runs.size() / 2].*column.figure;
-    }
-    return medians;
+    return {.milliseconds = average(times, row.takes_median),
+            .failed_percent = average(failures, false),
+            .kilobytes = average(bytes, row.takes_median)};
 }
 
 bool exceeds(double figure, double other, const Column& column) {
@@ -105,7 +133,7 @@ int run(const std::string& path, bool records, std::uint64_t seed_set) {
     for (std::string line; std::getline(table, line); new_table += line + '\n') {
         if (line.empty() || line.starts_with('#')) continue;
         Row row = parse(line);
-        const Figures recorded = std::exchange(row.figures, median_figures(row, seed_set));
+        const Figures recorded = std::exchange(row.figures, measure(row, seed_set));
         line = text_of(row);
         std::cout << line;
         worse += compare(recorded, row.figures);

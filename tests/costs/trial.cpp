@@ -55,9 +55,11 @@ void Trial::begin() {
     sent_->bytes = 0;
 }
 
+Memberlist Trial::add_member() { return nodes.emplace_back(network.create(config_of(nodes.size())).value()); }
+
 Memberlist Trial::add_newcomer() {
-    config.seeds = {name_of(0), name_of(1), name_of(vanishing)};
-    return nodes.emplace_back(network.create(config_of(nodes.size())).value());
+    config.seeds = seeds();
+    return add_member();
 }
 
 bool Trial::vanishes(const std::string& name) const {

@@ -35,9 +35,11 @@ class Trial {
 public:
     using Create = std::function<Memberlist(Config)>;
 
-    // The member whose host vanishes. It is one of the seeds of a newcomer.
+    // The member whose host vanishes.
     static constexpr std::size_t vanishing = 2;
     static std::string name_of(std::size_t member) { return "n" + std::to_string(member); }
+    // The seeds of a newcomer. The one that vanishes comes first, where it can delay the others.
+    static std::vector<std::string> seeds() { return {name_of(vanishing), name_of(0), name_of(1)}; }
 
     Trial(const Shape& shape, std::uint64_t seed);
 
@@ -46,8 +48,12 @@ public:
     // Brings the shape's condition about, and counts bytes from now on.
     void begin();
     // Starts one more member with `config`.
+    Memberlist add_member();
+    // The same, with seeds().
     Memberlist add_newcomer();
+    Config config_of(std::size_t member) const;
 
+    std::size_t members() const { return shape_.members; }
     bool vanishes(const std::string& name) const;
     // The members that a call of one member can reach.
     std::size_t others() const;
@@ -63,8 +69,6 @@ public:
 
 private:
     struct ByteCounter;
-
-    Config config_of(std::size_t member) const;
 
     Shape shape_;
     std::shared_ptr<ByteCounter> sent_;

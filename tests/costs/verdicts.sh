@@ -23,6 +23,12 @@ judges "more failed calls fail" 1 "WORSE than 0 % failed$" "$failing" 7 0
 judges "more bytes fail" 1 "WORSE than .* kB$" "$slow" 8 0.79
 judges "a better figure passes, and is named" 0 "better than .* ms$" "$slow" 6 2
 
+# The times of this row's runs differ widely.
+for last in "" median; do echo "crash 4 1 healthy 3 0 0 0 $last"; done >"$table"
+"$program" "$table" --record >/dev/null
+expect "a row has the mean, unless it asks for the median" 0 "^2$" bash -c "awk '{ print \$6 }' '$table' | uniq | wc -l"
+expect "a record keeps that word" 0 " median$" cat "$table"
+
 printf '# a comment\n\n%s 0 0 0\n' "$slow" >"$table"
 "$program" "$table" --record >/dev/null
 expect "a record keeps the comments" 0 "^# a comment$" cat "$table"
