@@ -152,6 +152,23 @@ Bytes application() {
         .step(ScriptStep::wait, {40});
 }
 
+// One heir merges the state, and the other stays silent.
+Bytes handing_over() {
+    return ScriptWriter()
+        .cluster_of(3)
+        .step(ScriptStep::leave, {100})
+        .step(ScriptStep::dialed, {0})
+        .step(ScriptStep::stream_ack, {0})
+        .step(ScriptStep::stream_written, {0})
+        .step(ScriptStep::dialed, {1})
+        .push_pull(0, {alive})
+        .step(ScriptStep::stream_end, {0})
+        .step(ScriptStep::wait, {10})
+        .step(ScriptStep::join, {1, 1})
+        .step(ScriptStep::abrupt_leave, {10})
+        .step(ScriptStep::wait, {40});
+}
+
 Bytes relaying() {
     return ScriptWriter(frame_bits::label)
         .cluster_of(3)
@@ -243,6 +260,7 @@ std::vector<std::pair<std::string, Bytes>> endpoint_scripts() {
         {"unreadable_streams", unreadable_streams()},
         {"accusations", accusations()},
         {"application", application()},
+        {"handing_over", handing_over()},
         {"relaying", relaying()},
         {"member_table_full", table_full()},
         {"oversized_names", oversized_names()},

@@ -170,6 +170,8 @@ void perform(NodeUnderTest& node, ScriptStep what, Input& input) {
         case ScriptStep::send_reliable: return send(node, input, true);
         case ScriptStep::send_best_effort: return send(node, input, false);
         case ScriptStep::cancel: return node.cancel(input.byte());
+        case ScriptStep::stream_ack: return node.answer_stream_ping(input.byte());
+        case ScriptStep::abrupt_leave: return node.leave_abruptly(take_tenths(input));
         case ScriptStep::count: return;
     }
 }

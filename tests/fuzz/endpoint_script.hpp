@@ -33,6 +33,8 @@ enum class ScriptStep : std::uint8_t {
     send_reliable,     // NAME, ADDRESS, BYTES
     send_best_effort,  // NAME, ADDRESS, BYTES
     cancel,            // PICK
+    stream_ack,        // PICK: answers the ping that the node has written to this stream
+    abrupt_leave,      // as leave, but without the hand-over of the state
     count
 };
 

@@ -4,6 +4,7 @@
 #include "frame/packet_budget.hpp"
 #include "held_memory.hpp"
 #include "wire/decode.hpp"
+#include "wire/encode.hpp"
 
 namespace memberlist::fuzz {
 namespace {
@@ -106,6 +107,14 @@ void NodeUnderTest::receive_message_on_stream(std::size_t pick, BytesView messag
     receive_on_stream(pick, peer_.write_stream(message, peers_role));
 }
 
+void NodeUnderTest::answer_stream_ping(std::size_t pick) {
+    const Stream* stream = pick_stream(pick, {Phase::open, Phase::closing});
+    if (stream == nullptr) return;
+    Bytes ack;
+    wire::encode(wire::Ack{.seq_no = stream->ping, .payload = {}}, ack);
+    receive_message_on_stream(pick, ack);
+}
+
 void NodeUnderTest::end_stream(std::size_t pick) {
     Stream* stream = pick_stream(pick, {Phase::open, Phase::closing});
     if (stream == nullptr || stream->has_ended) return;
@@ -195,6 +204,7 @@ void NodeUnderTest::join(const std::vector<SocketAddress>& seeds, std::size_t un
     std::vector<std::string> texts;
     for (const SocketAddress& seed : seeds) texts.push_back(seed.to_string());
     for (std::size_t i = 0; i < unresolved; ++i) texts.push_back("host" + std::to_string(i));
+    announce_all_leaves();
     begin(endpoint::Join{std::move(texts), 5s});
     answer_lookups();
 }
@@ -213,8 +223,36 @@ void NodeUnderTest::answer_lookups() {
 }
 
 void NodeUnderTest::leave(Duration timeout) {
+    const bool has_limit = timeout > Duration::zero();
+    unannounced_[OpId{operations_.size() + 1}] = has_limit ? std::optional(now_ + timeout) : std::nullopt;
+    begin(endpoint::HandOver{has_limit ? core::time_for_hand_over(endpoint_.state(), timeout)
+                                       : config_.streams.timeout});
+}
+
+void NodeUnderTest::leave_abruptly(Duration timeout) {
     is_leaving_ = true;
     begin(endpoint::Leave{timeout});
+}
+
+// Begins a Leave for each hand-over that has ended, under the same id.
+void NodeUnderTest::announce_due_leaves() {
+    const auto due =
+        std::ranges::find_if(unannounced_, [this](const auto& leave) { return operations_.at(leave.first); });
+    if (due == unannounced_.end()) return;
+    const OpId id = due->first;
+    const Duration timeout = due->second ? std::max(*due->second - now_, Duration(1)) : Duration::zero();
+    unannounced_.erase(due);
+    operations_[id] = false;
+    is_leaving_ = true;
+    step([&] { endpoint_.begin(now_, id, endpoint::Leave{timeout}, out_); });  // announces the next, too
+}
+
+void NodeUnderTest::announce_all_leaves() {
+    while (!unannounced_.empty()) {
+        const OpId id = unannounced_.begin()->first;
+        step([&] { endpoint_.cancel(now_, id, out_); });
+        FUZZ_CHECK(!unannounced_.contains(id));
+    }
 }
 
 void NodeUnderTest::update(Duration timeout) { begin(endpoint::UpdateMetadata{timeout}); }
@@ -234,11 +272,13 @@ void NodeUnderTest::send_best_effort(const Node& to, BytesView payload) {
 void NodeUnderTest::cancel(std::size_t pick) {
     if (operations_.empty()) return;
     const OpId operation{pick % operations_.size() + 1};
+    if (unannounced_.contains(operation)) announce_all_leaves();
     step([&] { endpoint_.cancel(now_, operation, out_); });
     FUZZ_CHECK(operations_.at(operation));
 }
 
 void NodeUnderTest::shut_down() {
+    announce_all_leaves();
     step([&] { endpoint_.shutdown(now_, out_); });
     FUZZ_CHECK(streams_.empty());
     for (const auto& [operation, has_ended] : operations_) FUZZ_CHECK(has_ended);
@@ -255,6 +295,7 @@ void NodeUnderTest::step(const Call& call) {
     out_.clear();
     check_state();
     check_memory();
+    announce_due_leaves();
 }
 
 void NodeUnderTest::check_actions() {
@@ -317,6 +358,7 @@ void NodeUnderTest::check_written(Stream& to, BytesView data) {
     auto message = reader.feed(data);
     while (reader.has_work()) message = reader.feed({});
     FUZZ_CHECK(message && *message);
+    if (const auto* const ping = std::get_if<wire::Ping>(&**message)) to.ping = ping->seq_no;
 }
 
 void NodeUnderTest::check_event(const Event& event) {

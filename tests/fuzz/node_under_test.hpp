@@ -65,6 +65,8 @@ public:
     void receive_on_stream(std::size_t pick, BytesView data);
     // Delivers `message` in the form that a member would send, unless the stream has ended.
     void receive_message_on_stream(std::size_t pick, BytesView message);
+    // A fuzzer would rarely guess the ping's number.
+    void answer_stream_ping(std::size_t pick);
     void end_stream(std::size_t pick);
     void break_stream(std::size_t pick);
     void conclude_writing(std::size_t pick);
@@ -75,7 +77,9 @@ public:
     void oversleep(Duration duration);
 
     void join(const std::vector<SocketAddress>& seeds, std::size_t unresolved);
+    // Hands over the state and then announces the leave, as api::Leaves does.
     void leave(Duration timeout);
+    void leave_abruptly(Duration timeout);
     void update(Duration timeout);
     void ping(const Node& to);
     void send_reliable(const Node& to, Bytes payload);
@@ -95,11 +99,14 @@ private:
         bool has_ended = false;         // the peer sends nothing more
         bool was_written = false;       // the node has written its message
         std::size_t closing_since = 0;  // the step number
+        std::uint32_t ping = 0;         // the number of the ping that the node has written, if any
     };
 
     template <class Call>
     void step(const Call& call);
     void begin(endpoint::Operation operation);
+    void announce_due_leaves();
+    void announce_all_leaves();
     Duration take_time(Duration wanted);
     void do_what_is_due();
     void answer_lookups();
@@ -134,6 +141,8 @@ private:
     std::set<std::string, std::less<>> live_;  // according to the events
     std::set<std::string, std::less<>> suspects_;
     std::vector<endpoint::ResolveSeed> lookups_;
+    // The leaves that have not been announced yet, with their deadlines.
+    std::map<OpId, std::optional<TimePoint>> unannounced_;
     bool is_leaving_ = false;
 };
 

@@ -190,6 +190,7 @@ struct Sums {
             {"refutations", protocol.refutations},
             {"joins", protocol.joins},
             {"leaves", protocol.leaves},
+            {"hand-overs", faults.hand_overs},
             {"corrections", protocol.corrections},
             {"direct answers", protocol.direct_answers},
             {"heal attempts", protocol.heal_attempts},

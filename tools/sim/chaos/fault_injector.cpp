@@ -94,10 +94,7 @@ void FaultInjector::leave(const Fault& fault) {
     NodeRecord& record = nodes_.at(fault.node);
     if (!nodes_.can_act(fault.node) || record.has_left) return;
     ++counters_.leaves;
-    record.has_left = true;
-    record.has_joined = false;
-    record.join.reset();  // the result of a join that is under way no longer counts
-    cluster_.begin(record.name, endpoint::Leave{5s});
+    if (nodes_.leave(fault.node)) ++counters_.hand_overs;
     later(fault.lasts, [&record] {
         record.has_left = false;
         record.is_returning = true;

@@ -16,6 +16,7 @@ struct FaultCounters {
     std::uint64_t pauses = 0;
     std::uint64_t moves = 0;
     std::uint64_t leaves = 0;
+    std::uint64_t hand_overs = 0;  ///< Leaves that first waited for a member to take their state.
     std::uint64_t rotations = 0;
     std::uint64_t skews = 0;  ///< Clocks that run fast or slow.
     std::uint64_t clock_steps = 0;

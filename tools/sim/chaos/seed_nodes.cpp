@@ -1,6 +1,7 @@
 #include "sim/chaos/seed_nodes.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/chaos/fault_plan.hpp"
 
@@ -11,6 +12,12 @@ namespace {
 // The host name that other nodes use as a seed to reach `stable_node`, one of the nodes that never
 // restart.
 std::string seed_of(std::uint32_t stable_node) { return "seed-" + std::to_string(stable_node) + ".test"; }
+
+// After a leave, neither earlier joins nor the result of one that is under way count.
+void forget_joins(NodeRecord& record) {
+    record.has_joined = false;
+    record.join.reset();
+}
 
 }  // namespace
 
@@ -41,6 +48,7 @@ void SeedNodes::boot(std::uint32_t node) {
     NodeRecord& record = records_[node];
     Rng choices(seed_ * 1'000'003 + node * 1'009 + record.boots * 31 + 7);
     record.join.reset();
+    record.leave.reset();
     record.has_left = record.is_returning = false;
     if (!swarm_.key.empty()) {
         record.keyring = *Keyring::create(keys_.front(), std::span(keys_).subspan(1));
@@ -62,6 +70,38 @@ void SeedNodes::boot(std::uint32_t node) {
     }
 }
 
+// --- leaving -------------------------------------------------------------------------------------
+
+bool SeedNodes::leave(std::uint32_t node) {
+    constexpr Duration timeout = 5s;
+    announce_leave(node);
+    NodeRecord& record = records_[node];
+    record.has_left = true;
+    if (!swarm_.hands_over) {
+        forget_joins(record);
+        cluster_.begin(record.name, endpoint::Leave{timeout});
+        return false;
+    }
+    const Duration share = core::time_for_hand_over(cluster_.state(record.name), timeout);
+    const OpId operation = cluster_.begin(record.name, endpoint::HandOver{share});
+    record.leave = {.operation = operation, .deadline = cluster_.now() + timeout};
+    const bool is_waiting = cluster_.result(record.name, operation) == nullptr;
+    if (!is_waiting) announce_leave(node);
+    return is_waiting;
+}
+
+// Ends the node's hand-over, if it is still under way, and begins the Leave under the same id.
+void SeedNodes::announce_leave(std::uint32_t node) {
+    NodeRecord& record = records_[node];
+    if (!record.leave || !can_act(node)) return;
+    const UnannouncedLeave leave = *std::exchange(record.leave, std::nullopt);
+    if (cluster_.result(record.name, leave.operation) == nullptr)
+        cluster_.cancel(record.name, leave.operation);
+    forget_joins(record);
+    const Duration time_left = std::max(leave.deadline - cluster_.now(), Duration(1));
+    cluster_.world().begin(HostId{node}, leave.operation, endpoint::Leave{time_left});
+}
+
 // --- joining -------------------------------------------------------------------------------------
 
 bool SeedNodes::have_all_joined() const {
@@ -77,7 +117,9 @@ void SeedNodes::keep_joining() {
 
 void SeedNodes::try_to_join(std::uint32_t node) {
     NodeRecord& record = records_[node];
-    if (record.has_joined || record.has_left || record.join || !can_act(node)) return;
+    if (record.has_left || !can_act(node)) return;
+    announce_leave(node);  // a join must not overtake the leave
+    if (record.has_joined || record.join) return;
     if (swarm_.has_seeds && !record.is_returning) return;
     // At least half of all join attempts go to one of the stable nodes, which never restart.
     Rng& rng = cluster_.world().rng();
@@ -97,6 +139,10 @@ void SeedNodes::join(std::uint32_t node, std::uint32_t target) {
 
 void SeedNodes::on_finish(HostId host, const endpoint::Finish& finish) {
     NodeRecord& record = records_[static_cast<std::size_t>(host)];
+    if (record.leave && record.leave->operation == finish.operation) {
+        // Steps do not nest, so the leave is announced after this one.
+        cluster_.at(cluster_.now(), [this, host] { announce_leave(static_cast<std::uint32_t>(host)); });
+    }
     if (record.join != finish.operation) return;
     record.join.reset();
     // Only a join to a stable node counts. Any other target may restart and forget the joining

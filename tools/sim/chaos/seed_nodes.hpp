@@ -19,6 +19,12 @@
 
 namespace memberlist::sim {
 
+// A leave that has not been announced yet, because the node is handing over its state.
+struct UnannouncedLeave {
+    OpId operation{};
+    TimePoint deadline;
+};
+
 // What SeedNodes, the simulated operator, knows about one node.
 struct NodeRecord {
     std::string name;
@@ -27,6 +33,7 @@ struct NodeRecord {
     bool has_left = false;
     bool is_returning = false;  // the node has left, and is now to join again
     std::optional<OpId> join;
+    std::optional<UnannouncedLeave> leave;
     std::uint32_t join_target = 0;
     std::shared_ptr<Keyring> keyring;
     std::unique_ptr<SimDelegate> delegate;
@@ -49,6 +56,9 @@ public:
     void boot(std::uint32_t node);
     void stop_joining() { is_joining_ = false; }
     bool have_all_joined() const;
+    // Makes the node hand over its state and then announce its leave, as api::Leaves does. Returns
+    // whether the hand-over waits for a member.
+    bool leave(std::uint32_t node);
 
     std::uint32_t size() const { return static_cast<std::uint32_t>(records_.size()); }
     NodeRecord& at(std::uint32_t node) { return records_.at(node); }
@@ -78,6 +88,7 @@ public:
 
 private:
     const Host& host(std::uint32_t node) const { return cluster_.world().host(HostId{node}); }
+    void announce_leave(std::uint32_t node);
     void keep_joining();
     void try_to_join(std::uint32_t node);
     void join(std::uint32_t node, std::uint32_t target);

@@ -161,6 +161,9 @@ Swarm::Swarm(Rng rng, std::size_t nodes) {
         calm_between_zones.delay = std::min<Duration>(calm_between_zones.delay, 25ms);
     }
     config.swim.detect_closed_ports = one_in(4, rng);
+    hands_over = !one_in(8, rng);
+    // Only a delegate has a state to hand over.
+    if (hands_over && !one_in(4, rng)) has_delegate = true;
 }
 
 void Swarm::configure(endpoint::EndpointConfig& node, Rng& rng) const {
@@ -188,6 +191,7 @@ std::string Swarm::to_string() const {
     if (config.swim.has_own_key) text += ", own cluster";
     if (config.swim.detect_closed_ports) text += ", closed ports";
     if (has_delegate) text += ", delegate";
+    if (!hands_over) text += ", no hand-over";
     if (has_seeds) text += ", seeds";
     if (zones > 1) {
         text += ", " + std::to_string(zones) + " zones with a delay of " + ms(chaos_between_zones.delay) +

@@ -20,6 +20,8 @@ struct Swarm {
     bool mixes_versions = false;  ///< Some nodes claim to be of older releases.
     bool mixes_compression = false;
     bool has_delegate = false;
+    /// A leave begins with endpoint::HandOver. In production it does, unless it is cut short.
+    bool hands_over = true;
     bool has_seeds = false;  ///< Nodes join by themselves (EndpointConfig::seeds).
     std::int64_t skew_max_ppm = 0;
     /// The number of network zones. Once faults begin, node i is in zone i % zones.
