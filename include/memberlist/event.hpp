@@ -82,8 +82,9 @@ struct NameConflict {
 /// All leaves within one probe timeout share that time. Only if the backlog takes longer does the
 /// rest of it follow the NodeLeft.
 ///
-/// The queue holds 65,536 messages or 32 MiB. Further messages, and those that a shutdown finds in
-/// the queue, are dropped with a warning. Stats::drops counts them as `limit_exceeded` and
+/// The log warns when over 1,024 messages wait, and Memberlist::leave() gives them time to be
+/// handled. The queue holds 65,536 messages or 32 MiB. Further messages, and those that a shutdown
+/// finds in the queue, are dropped with a warning. Stats::drops counts them as `limit_exceeded` and
 /// `shutting_down`. The messages of a Serf node never wait.
 struct UserMessage {
     Bytes payload;       ///< The message as it was sent.

@@ -135,10 +135,25 @@ TEST_CASE("a turn that could not be posted is asked for again in the next step")
     CHECK(node.is_turn_due);
 }
 
+TEST_CASE("the log warns once a minute while over 1,024 messages wait") {
+    SlowNode node(30ms);
+    node.step(Texts(1 + 1'024, "x"));
+    CHECK(node.log.lines.empty());
+    node.step({"x"});
+    node.time += 59s;
+    node.step({"x"});
+    CHECK(node.log.lines ==
+          Texts{"[WARN] memberlist: on_event is falling behind: 1025 user messages wait for it"});
+    node.time += 1s;
+    node.step({"x"});
+    CHECK(node.log.lines.size() == 2);
+}
+
 TEST_CASE("65,536 messages wait, and further ones are counted, with one warning a minute") {
     SlowNode node(30ms);
     node.step(Texts(1 + 65'536, "old"));
     CHECK(node.dropped.empty());
+    CHECK(std::exchange(node.log.lines, {}).size() == 1);  // the warning about the backlog
     node.step(Texts(5, "new"));
     node.time += 59s;
     node.step({"new"});

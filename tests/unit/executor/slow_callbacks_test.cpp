@@ -152,6 +152,69 @@ TEST_CASE("a shutdown counts the waiting messages as dropped, and reports none o
     CHECK(pair.warnings == Texts{"the shutdown has dropped 18 user messages that were waiting for on_event"});
 }
 
+// The node "slow" leaves while messages of 30 ms each wait.
+struct Leaver : Pair {
+    Leaver(int messages, Duration timeout) {
+        start(server.create(slow_config()));
+        send_messages(messages);
+        run_until_seen(2);
+        called = clock->now();
+        leave = slow->start_leave(timeout, [this](std::error_code error) {
+            outcome = error;
+            handled = seen.size() - 1;  // without its own NodeLeft
+            taken = clock->now() - called;
+        });
+    }
+    // Moves the clock only while the node has no work.
+    void run_until(const std::function<bool()>& is_done) {
+        for (int steps = 0; !is_done(); ++steps) {
+            REQUIRE(steps < 100'000);
+            server.context.restart();
+            const bool is_idle = server.context.poll_one() == 0;
+            clock->advance(clock->now() + (is_idle ? 10ms : 0ms));
+        }
+    }
+    void run_until_left() {
+        run_until([this] { return outcome.has_value(); });
+    }
+
+    TimePoint called;
+    OpId leave{};
+    std::optional<std::error_code> outcome;
+    std::size_t handled = 0;
+    Duration taken{};
+};
+
+TEST_CASE("a leave is announced first, and returns as soon as the waiting messages are handled") {
+    Leaver node(100, 10s);
+    node.run_until([&] { return node.other->member_count() == 1; });
+    CHECK(node.clock->now() - node.called < 500ms);
+    node.run_until_left();
+    CHECK_FALSE(*node.outcome);
+    CHECK(node.handled == 100);
+    CHECK(node.taken < 3'100ms);
+}
+
+TEST_CASE("a leave waits for waiting messages for half of its timeout, or for tcp_timeout without one") {
+    const auto [timeout, patience] =
+        GENERATE(std::pair<Duration, Duration>(8s, 4s), std::pair<Duration, Duration>(no_timeout, 10s));
+    Leaver node(1'000, timeout);
+    node.run_until_left();
+    CHECK_FALSE(*node.outcome);
+    CHECK(node.taken >= patience);
+    CHECK(node.taken < patience + 200ms);
+}
+
+TEST_CASE("a cancel or a shutdown ends a leave's wait for messages, and the leave succeeds") {
+    Leaver node(1'000, 1min);
+    node.run_until([&] { return node.seen.size() > 100; });
+    SECTION("a cancel") { node.slow->cancel(node.leave); }
+    SECTION("a shutdown") { node.slow->shutdown(); }
+    node.run_until_left();
+    CHECK_FALSE(*node.outcome);
+    CHECK(node.handled < 110);
+}
+
 struct SlowMetadata final : Delegate {
     explicit SlowMetadata(std::function<void()> work_) : work(std::move(work_)) {}
     Bytes node_meta(std::size_t) override {

@@ -94,11 +94,21 @@ TEST_CASE("a full channel drops its oldest events, and warns once a minute") {
     send("first", 59s);
     send("second", 2s);
     REQUIRE(warnings.size() == 1);
-    CHECK(warnings[0].find("has dropped its oldest events, 1 so far") != std::string::npos);
+    CHECK(warnings[0].find("has dropped its oldest events; read it faster") != std::string::npos);
     send("third", 1s);
-    REQUIRE(warnings.size() == 2);
-    CHECK(warnings[1].find("3 so far") != std::string::npos);
+    CHECK(warnings.size() == 2);
     CHECK(read_all(events) == Lines{"4 second", "5 third"});
+}
+
+TEST_CASE("a default channel holds more events than a large cluster has members") {
+    Network network;
+    EventChannel events;
+    Serf node = create_in(network, with_channel("a", events)).value();
+    for (int i = 0; i < 10'000; ++i) node.user_event("e").value();
+    network.run_for(1s);
+    const Lines lines = read_all(events);
+    REQUIRE(lines.size() == 10'001);
+    CHECK(lines.front().starts_with("1 "));
 }
 
 TEST_CASE("a channel has a limit in bytes, too") {
