@@ -49,7 +49,7 @@ examples(consul.cpp join_serf_cluster.cpp scheduler.cpp serf_events.cpp serf_que
     LINK memberlist::serf NEEDS "the component serf")
 examples(serf_server.cpp
     LINK memberlist::serf memberlist::asio NEEDS "the component serf, and Asio 1.22 or later (libasio-dev)")
-examples(serf_admission.cpp serf_keys.cpp serf_network.cpp
+examples(serf_admission.cpp serf_keys.cpp serf_loops.cpp serf_network.cpp
     LINK memberlist::serf_testing NEEDS "the component serf")
 
 if(WIN32)

@@ -42,7 +42,7 @@ int main() try {
     const serf::Serf carol = start(network, "carol", "staging");
     network.run_for(10s);
 
-    for (const serf::Member& member : alice.members()) std::cout << member.name << " is a member\n";
+    for (const serf::Member& member : alice.shared_members()) std::cout << member.name << " is a member\n";
     return alice.find_member("bob") && !alice.find_member("carol") ? 0 : 1;
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';

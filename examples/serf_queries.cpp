@@ -35,9 +35,9 @@ int main() try {
 
     // --- repeating ---
     // A query ends after 16 rounds of gossip, so a member that is busy may miss it.
-    auto replies = alice.query("load").value();
+    auto replies = alice.query("load", {}, {.enough = 2}).value();
     for (int tries = 1; replies.answers.size() < 2 && tries < 40; ++tries)
-        replies = alice.query("load").value();
+        replies = alice.query("load", {}, {.enough = 2}).value();
     for (const auto& [member, load] : replies.answers)
         std::cout << member << ": " << memberlist::as_text(load) << '\n';
     // --- end ---

@@ -16,11 +16,10 @@ void handle(const serf::Event& event) {
 
 void print_status(const serf::Serf& node) {
     // --- reading a member ---
-    for (const serf::Member& member : node.members()) {
-        const auto role = member.tags.find("role");
+    for (const serf::Member& member : node.shared_members()) {
         std::cout << member.name << " at " << member.address.to_string() << " is "
                   << serf::member_status_name(member.status) << ", with the role "
-                  << (role != member.tags.end() ? role->second : "none") << '\n';
+                  << member.tag("role").value_or("none") << '\n';
     }
     // --- end ---
 }

@@ -58,7 +58,7 @@ private:
 
 // The IP address and port of a packet or stream endpoint.
 struct MEMBERLIST_API SocketAddress {
-    IpAddress ip;                ///< The host's address.
+    IpAddress ip{};              ///< The host's address.
     std::uint16_t port = 0;      ///< In host byte order; 0 means none.
     std::uint32_t scope_id = 0;  ///< Zone of a link-local IPv6 address. Never sent.
 
@@ -77,8 +77,8 @@ struct MEMBERLIST_API SocketAddress {
 // The parts of "host:port", without the brackets of an IPv6 literal. `port` is absent if the text
 // has none.
 struct MEMBERLIST_API HostPort {
-    std::string host;                   ///< A name or an IP literal.
-    std::optional<std::uint16_t> port;  ///< 0 to 65535.
+    std::string host{};                   ///< A name or an IP literal.
+    std::optional<std::uint16_t> port{};  ///< 0 to 65535.
 
     // Parses "host", "host:port", "10.0.0.1:7946", "::1", "[::1]" or "[::1]:7946". Text with more
     // than one colon and no brackets is an IPv6 literal without a port (Go: util.go hasPort).

@@ -29,11 +29,12 @@ class Completion {
 public:
     // Creates an empty completion.
     Completion() = default;
-    // Takes ownership of `handler`.
+    // Takes ownership of `handler`. A null pointer or an empty std::function gives an empty
+    // completion.
     template <class Handler>
     requires(!std::same_as<std::remove_cvref_t<Handler>, Completion> &&
              std::invocable<Handler&, std::error_code, Args...>) Completion(Handler handler)
-        : handler_(std::make_unique<Holder<Handler>>(std::move(handler))) {}
+        : handler_(is_null(handler) ? nullptr : std::make_unique<Holder<Handler>>(std::move(handler))) {}
 
     // Whether it holds a handler.
     explicit operator bool() const { return handler_ != nullptr; }
@@ -51,6 +52,17 @@ public:
 #endif
 
 private:
+    // An `operator bool` alone is not enough: a handler may use it to say whether it was called.
+    template <class Handler>
+    static bool is_null(const Handler& handler) {
+        if constexpr (std::is_pointer_v<Handler> ||
+                      requires { handler.operator bool() && handler == nullptr; }) {
+            return !handler;
+        } else {
+            return false;
+        }
+    }
+
     struct Interface {
         virtual ~Interface() = default;
         virtual void call(std::error_code error, Args... args) = 0;

@@ -19,46 +19,46 @@ namespace memberlist {
 /// A node became a member, for the first time or again after it was dead or had left. The first
 /// event of every node is about itself.
 struct NodeJoined {
-    Node node;  ///< The node's current state.
+    Node node{};  ///< The node's current state.
 };
 
 /// A node left or failed. Also reported about this node itself, after Memberlist::leave().
 struct NodeLeft {
-    Node node;              ///< Its last known data; the state is dead or left.
+    Node node{};            ///< Its last known data; the state is dead or left.
     bool graceful = false;  ///< True if it announced that it was leaving, false if it failed.
 };
 
 /// A node's metadata changed.
 struct NodeUpdated {
-    Node node;            ///< The node, with its new metadata.
-    Bytes previous_meta;  ///< The metadata before the change.
+    Node node{};            ///< The node, with its new metadata.
+    Bytes previous_meta{};  ///< The metadata before the change.
 };
 
 /// A node is suspected of having failed, and may still refute the suspicion. Go has no such event.
 struct NodeSuspected {
-    Node node;  ///< The suspected node, which is still a member.
+    Node node{};  ///< The suspected node, which is still a member.
     /// The name of the first node that accused it, possibly ours. Empty if a push/pull (a full
     /// state exchange) listed it as a suspect, because a push/pull does not name the accuser.
-    std::string accuser;
+    std::string accuser{};
 };
 
 /// The suspicion of a node has expired, and Config::unreachable_first is set. The node may still
 /// refute the suspicion. The application may declare the node dead with Memberlist::confirm_dead();
 /// NodeLeft is then reported. Go has no such event.
 struct NodeUnreachable {
-    Node node;  ///< The node; its state is suspect, and `is_unreachable` is true.
+    Node node{};  ///< The node; its state is suspect, and `is_unreachable` is true.
 };
 
 /// A suspected or unreachable node has refuted the suspicion and is alive. Go has no such event.
 struct NodeRefuted {
-    Node node;  ///< The node, with its raised incarnation.
+    Node node{};  ///< The node, with its raised incarnation.
 };
 
 /// Two nodes use the same name. The claimant is ignored. While the conflict lasts, it is reported
 /// at most once every 30 seconds for each member; Stats::name_conflicts counts every claim.
 struct NameConflict {
-    Node existing;  ///< The member that has the name.
-    Node claimant;  ///< The node that uses the same name at another address.
+    Node existing{};  ///< The member that has the name.
+    Node claimant{};  ///< The node that uses the same name at another address.
     /// False in the first event about a conflict, true in the events of the following hour, and
     /// then false again in the next one. To log each conflict at most once an hour, skip the events
     /// in which this is true.
@@ -87,8 +87,8 @@ struct NameConflict {
 /// finds in the queue, are dropped with a warning. Stats::drops counts them as `limit_exceeded` and
 /// `shutting_down`. The messages of a Serf node never wait.
 struct UserMessage {
-    Bytes payload;       ///< The message as it was sent.
-    SocketAddress from;  ///< The source; for a stream, its port is not the advertised one.
+    Bytes payload{};       ///< The message as it was sent.
+    SocketAddress from{};  ///< The source; for a stream, its port is not the advertised one.
 };
 
 /// The node has tried to join its seeds in the background (Config::seeds). Reported after every
@@ -126,7 +126,7 @@ std::string to_string(const Event& event) {
 /// reflects. Go has no such number.
 struct EventRecord {
     std::uint64_t sequence = 0;  ///< Starts at 1; 0 means no event.
-    Event event;                 ///< What happened.
+    Event event{};               ///< What happened.
 
     /// Lets a function that takes `const Event&` be called with a record.
     operator const Event&() const { return event; }

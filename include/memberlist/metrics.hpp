@@ -82,8 +82,8 @@ namespace memberlist {
 
 // A configured metric label.
 struct MetricLabel {
-    std::string name;   ///< Must not be empty.
-    std::string value;  ///< May be empty.
+    std::string name{};   ///< Must not be empty.
+    std::string value{};  ///< May be empty.
 };
 
 // A metric label as passed to a sink. Borrowed: valid only during the sink's call.

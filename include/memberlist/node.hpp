@@ -39,17 +39,17 @@ struct ProtocolVersions {
 // One member. Go: Node.
 struct Node {
     /// The member's name, unique in the cluster.
-    std::string name;
+    std::string name{};
     /// The address that it advertises for packets and streams.
-    SocketAddress address;
+    SocketAddress address{};
     /// The application's metadata. Members send at most 512 bytes; more than 1024 are not accepted.
-    Bytes meta;
+    Bytes meta{};
     NodeState state = NodeState::alive;  ///< Its state in our view.
     /// Grows whenever the member refutes an accusation, changes its metadata or joins again after
     /// leaving. After a restart, it begins at Config::first_incarnation. Of two messages about a
     /// member, the one with the higher incarnation is newer.
     std::uint32_t incarnation = 0;
-    ProtocolVersions versions;  ///< The versions that it announced.
+    ProtocolVersions versions{};  ///< The versions that it announced.
     /// True if the suspicion against it has expired but it has not been declared dead
     /// (Config::unreachable_first). The state is then suspect. Never sent.
     bool is_unreachable = false;

@@ -90,9 +90,9 @@ enum class SenderEvidence : std::uint8_t {
 
 /// A received message. A value: copy and keep it as you like.
 struct TopicMessage {
-    Node sender;                                     ///< The sender as known on arrival.
-    std::string topic;                               ///< The topic as sent.
-    Bytes payload;                                   ///< The application's data.
+    Node sender{};                                   ///< The sender as known on arrival.
+    std::string topic{};                             ///< The topic as sent.
+    Bytes payload{};                                 ///< The application's data.
     SenderEvidence evidence = SenderEvidence::name;  ///< Evidence for `sender`.
     bool is_broadcast = false;                       ///< True: to all members; false: to us.
 };
@@ -110,17 +110,19 @@ struct TopicRequest : TopicMessage {
     /// and may be called from any thread. After one success, further replies through any copy fail
     /// with `invalid_argument`. After `message_too_large`, the caller gets `remote_error`, unless
     /// another answer follows within 100 ms.
-    Result<void> reply(BytesOrText answer) const { return replier(answer.bytes); }
+    Result<void> reply(BytesOrText answer) const {
+        return replier ? replier(answer.bytes) : Errc::invalid_argument;
+    }
     /// Answers with an error instead: the caller gets `remote_error`, with the first 512 bytes of
     /// `text` as its detail. Errors: `invalid_argument` after an answer, and `shutting_down`.
-    Result<void> fail(std::string_view text) const { return failer(text); }
+    Result<void> fail(std::string_view text) const { return failer ? failer(text) : Errc::invalid_argument; }
     /// Returns how much longer the caller waits. At zero, an answer succeeds but is not sent.
     /// Returns nullopt if the caller has not sent its timeout. A C++ caller sends it once it has
     /// connected to us, and the Go package sends it with requests that fit a packet.
     std::optional<Duration> time_left() const { return timer ? timer() : std::nullopt; }
 
     /// The function that reply() calls. A test of a handler may set it.
-    std::function<Result<void>(BytesView)> replier;
+    std::function<Result<void>(BytesView)> replier{};
     /// The function that fail() calls.
     std::function<Result<void>(std::string_view)> failer{};
     /// The function that time_left() calls.

@@ -58,12 +58,12 @@ std::error_code make_error_code(TlsErrc code) noexcept;
 /// The TLS settings: the certificate and key files, in PEM format, and which peers to trust.
 struct TlsOptions {
     /// This node's certificate, followed by any intermediate ones.
-    std::string certificate_file;
+    std::string certificate_file{};
     /// The private key for `certificate_file`, without a passphrase.
-    std::string key_file;
+    std::string key_file{};
     /// The certificates of the authorities that sign the members' certificates. No other
     /// authorities are trusted.
-    std::string ca_file;
+    std::string ca_file{};
     /// The name that the certificate of a dialed member must have. Empty: its IP address.
     std::string server_name = {};
     /// Whether those who dial us need a certificate. dskit asks for none, so turn this off if its

@@ -49,9 +49,9 @@ auto async_set_tags(const Serf& node, Tags tags, Token&& token) {
 }
 
 // Completes with void(error_code, QueryReplies). See Serf::query(). The query ends as soon as
-// `enough` members have answered, and otherwise at its timeout; 0 waits for the timeout. Fewer
-// answers are no error, so count them. A cancellation or a shutdown ends the query with its error
-// and the replies so far.
+// `enough` members have answered, and otherwise at its timeout. If `enough` is zero,
+// QueryOptions::enough applies. Fewer answers are no error, so count them. A cancellation or a
+// shutdown ends the query with its error and the replies so far.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_query(const Serf& node, std::string name, BytesOrText payload, QueryOptions options,
                  std::size_t enough, Token&& token) {

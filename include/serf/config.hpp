@@ -33,15 +33,15 @@ struct MEMBERLIST_API Config {
     /// and `relay` as they are. It caps `limits.members_bytes` at 8 MiB minus 64 KiB.
     /// `node.on_event` receives memberlist's own events, such as suspicions, which Serf does not
     /// report. Most of the events that `node.on_event` receives merely carry Serf's own messages.
-    ::memberlist::Config node;
+    ::memberlist::Config node{};
     /// Names and values that all members see. Serf::set_tags() changes them. Together at most 512
     /// bytes on the wire.
-    Tags tags;
+    Tags tags{};
     /// Receives every event, on the node's thread. Takes `const Event&`, or `Serf&` and `const
     /// Event&`. The node answers no ping while the callback runs, so the callback must be quick;
     /// `events` is for handlers that take time. May call the Serf, but not its blocking functions.
     /// Released by shutdown().
-    NodeCallback<Event, Serf> on_event;
+    NodeCallback<Event, Serf> on_event{};
 
     /// The version of Serf's protocol: 4 or 5. Consul speaks 4, Serf's agents 5. They understand
     /// each other.
@@ -66,13 +66,13 @@ struct MEMBERLIST_API Config {
     /// A file that remembers the members, so that a restarted node finds its cluster without seeds.
     /// Go's agent can read it. A stalled disk holds up only the node's start and its shutdown.
     /// Empty: none. Go: SnapshotPath.
-    std::string snapshot;
+    std::string snapshot{};
     /// Whether a node that left returns to its cluster when it starts again. Go: RejoinAfterLeave.
     bool rejoins_after_leave = false;
     /// Called on the node's thread after another member has changed our keys. Receives all keys,
     /// the primary one first. An error is reported to that member, but does not undo the change.
     /// Without this function and without `keyring_file`, the new keys are lost when the node stops.
-    std::function<Result<void>(const std::vector<Bytes>& keys)> save_keys;
+    std::function<Result<void>(const std::vector<Bytes>& keys)> save_keys{};
 
     /// How long this node remembers a failed member. During that time, it keeps trying to
     /// reconnect, but only if the member has answered it before.

@@ -21,9 +21,9 @@ struct ConsulClient {
     /// The datacenter's name. It is changed to lower case, as Consul does.
     std::string datacenter = "dc1";
     /// A UUID that no other member has. Keep it across restarts.
-    std::string node_id;
+    std::string node_id{};
     /// The servers' version, as "1.20.1" or "v1.20.1".
-    std::string build;
+    std::string build{};
 };
 
 // Returns Config::lan() with Consul's LAN port, protocol and tags, and Config::is_consul_client.
@@ -33,12 +33,12 @@ MEMBERLIST_API Result<Config> consul_config(const ConsulClient& client);
 
 // An event that was sent with `consul event`. Go: agent.UserEvent.
 struct ConsulEvent {
-    std::string id;              ///< The UUID that the command printed.
-    std::string name;            ///< The command's option -name.
-    Bytes payload;               ///< The command's payload argument.
-    std::string node_filter;     ///< The command's -node, a regular expression; empty if not given.
-    std::string service_filter;  ///< The command's -service, a regular expression; may be empty.
-    std::string tag_filter;      ///< The command's -tag, a regular expression; may be empty.
+    std::string id{};              ///< The UUID that the command printed.
+    std::string name{};            ///< The command's option -name.
+    Bytes payload{};               ///< The command's payload argument.
+    std::string node_filter{};     ///< The command's -node, a regular expression; empty if not given.
+    std::string service_filter{};  ///< The command's -service, a regular expression; may be empty.
+    std::string tag_filter{};      ///< The command's -tag, a regular expression; may be empty.
 };
 
 // Opens the envelope in which Consul sends an event. Returns nullopt for any other user event, and

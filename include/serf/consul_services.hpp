@@ -36,7 +36,7 @@ struct ConsulWeights {
 
 /// A service of this node. Its id in the catalog is "NAME:PORT".
 struct ConsulService {
-    std::string name;                    ///< Up to 128 letters, digits, `-`, `_` and `.`.
+    std::string name{};                  ///< Up to 128 letters, digits, `-`, `_` and `.`.
     std::uint16_t port = 0;              ///< From 1 to 65535.
     std::vector<std::string> tags = {};  ///< DNS finds the service as TAG.NAME.service.consul, too.
     /// Up to 63 pairs. Keys are written like `name`, without dots. Values have at most 512 bytes.

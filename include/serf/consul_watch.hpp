@@ -15,14 +15,14 @@ namespace memberlist::serf {
 
 /// One instance of a service.
 struct ConsulInstance {
-    std::string node;  ///< The name of the instance's node.
-    std::string id;    ///< The service id, unique on that node.
+    std::string node{};  ///< The name of the instance's node.
+    std::string id{};    ///< The service id, unique on that node.
     /// The instance's own address, or else its node's. May be a host name.
-    std::string address;
+    std::string address{};
     /// Zero if the instance was registered without a port.
     std::uint16_t port = 0;
-    std::vector<std::string> tags;                ///< As registered.
-    std::map<std::string, std::string> meta;      ///< As registered.
+    std::vector<std::string> tags{};              ///< As registered.
+    std::map<std::string, std::string> meta{};    ///< As registered.
     ConsulHealth health = ConsulHealth::passing;  ///< The worst of its checks and its node's.
     /// The instance's weight for its current `health`.
     std::uint16_t weight = 1;
@@ -49,7 +49,7 @@ struct ConsulInstances {
 
 /// Which instances to watch.
 struct ConsulQuery {
-    std::string name;      ///< The name of the service to watch.
+    std::string name{};    ///< The name of the service to watch.
     std::string tag = {};  ///< Only instances with this tag. Empty: all.
     /// Leaves out instances with a warning, which Consul's DNS offers by default.
     bool only_passing = false;

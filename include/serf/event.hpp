@@ -31,22 +31,22 @@ MEMBERLIST_API std::string_view member_change_name(MemberChange change) noexcept
 // (Config::coalesce_period). A very large batch is split into several events.
 struct MemberEvent {
     MemberChange change = MemberChange::join;  ///< What happened to all of `members`.
-    std::vector<Member> members;               ///< The members that changed; never empty.
+    std::vector<Member> members{};             ///< The members that changed; never empty.
 };
 
 // A user event, sent by any member with Serf::user_event().
 struct UserEvent {
-    std::string name;      ///< Chosen by the sender.
-    Bytes payload;         ///< The sender's data.
+    std::string name{};    ///< Chosen by the sender.
+    Bytes payload{};       ///< The sender's data.
     bool coalesce = true;  ///< Whether only the last of several events with this name matters.
     LamportTime time = 0;  ///< When it was sent, on the cluster's event clock.
 };
 
 // A question from a member; answer it with Serf::respond(). Go: Query.
 struct Query {
-    std::string name;      ///< Chosen by the sender.
-    Bytes payload;         ///< The sender's data.
-    std::string source;    ///< The member that asks.
+    std::string name{};    ///< Chosen by the sender.
+    Bytes payload{};       ///< The sender's data.
+    std::string source{};  ///< The member that asks.
     TimePoint deadline{};  ///< Answers after this time are refused.
     LamportTime time = 0;  ///< When it was sent, on the cluster's query clock.
     std::uint32_t id = 0;  ///< Together with `time`, identifies the query.
@@ -55,7 +55,7 @@ struct Query {
 // Another node uses our name, and most members consider that node, not us, the owner of the name.
 // This node has stopped without leaving.
 struct NameLost {
-    Member other;  ///< The node that keeps the name.
+    Member other{};  ///< The node that keeps the name.
 };
 
 // Any event. SeedsTried is memberlist's, about Config::node.seeds.

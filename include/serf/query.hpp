@@ -1,6 +1,7 @@
 // Queries: questions to all members, or to some of them, and their answers.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -24,11 +25,11 @@ struct StartedQuery {
 // Selects the members to ask, and how long to wait for them. Go: QueryParam.
 struct QueryOptions {
     /// The names of the members to ask. If it is empty, all members are asked.
-    std::vector<std::string> nodes;
+    std::vector<std::string> nodes{};
     /// Only members whose tags match these regular expressions, in RE2's syntax. An expression
     /// matches if it is found anywhere in the value. A member without the tag counts as having it
     /// with an empty value.
-    std::map<std::string, std::string> tags;
+    std::map<std::string, std::string> tags{};
     /// Whether members confirm that they have received the query.
     bool wants_acks = false;
     /// How many other members also pass on each answer, in case a packet is lost; 0 to 255. Members
@@ -40,6 +41,9 @@ struct QueryOptions {
     /// instead of gossiping it. It then costs other members nothing, but is not repeated if the
     /// packet is lost. `nodes` must not be empty.
     bool is_direct = false;
+    /// The query ends as soon as this many members have answered; acks do not count. Zero: it ends
+    /// at its timeout. Fewer answers are no error, so count them.
+    std::size_t enough = 0;
 };
 
 // One message about a query of ours.
@@ -51,14 +55,14 @@ struct QueryReply {
         end,     ///< The last reply of every query; `from` is empty.
     };
     Kind kind = Kind::end;  ///< The kind of this reply.
-    std::string from;       ///< The member's name.
-    Bytes payload;          ///< The member's answer.
+    std::string from{};     ///< The member's name.
+    Bytes payload{};        ///< The member's answer.
 };
 
 // All replies to a query.
 struct QueryReplies {
-    std::vector<std::string> acks;         ///< The members that confirmed receiving the query.
-    std::map<std::string, Bytes> answers;  ///< The answers, by the member's name.
+    std::vector<std::string> acks{};         ///< The members that confirmed receiving the query.
+    std::map<std::string, Bytes> answers{};  ///< The answers, by the member's name.
 };
 
 // Which members list this node under its current address. Members that did not answer are in

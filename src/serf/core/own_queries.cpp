@@ -47,7 +47,7 @@ Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, 
                          " bytes does not fit into a gossip packet, which holds " +
                          std::to_string(context_.config.gossip_bytes_max) +
                          "; raise udp_buffer_size (--udp-buffer-size) on all members"};
-    return Asked{open(wire_id, now + timeout), std::move(message)};
+    return Asked{open(wire_id, now + timeout, options.enough), std::move(message)};
 }
 
 Bytes OwnQueries::encode(std::uint32_t wire_id, Duration timeout, std::string_view name, BytesView payload,
@@ -73,10 +73,16 @@ Bytes OwnQueries::encode(std::uint32_t wire_id, Duration timeout, std::string_vi
     return encode_message(MessageType::query, message);
 }
 
-StartedQuery OwnQueries::open(std::uint32_t wire_id, TimePoint deadline) {
+StartedQuery OwnQueries::open(std::uint32_t wire_id, TimePoint deadline, std::size_t enough) {
     const LamportTime time = context_.query_clock.tick();
     const auto id = static_cast<QueryId>(++last_id_);
-    open_[time] = {.id = id, .wire_id = wire_id, .deadline = deadline, .acks = {}, .answers = {}, .vote = {}};
+    open_[time] = {.id = id,
+                   .wire_id = wire_id,
+                   .deadline = deadline,
+                   .enough = enough,
+                   .acks = {},
+                   .answers = {},
+                   .vote = {}};
     context_.schedule.emplace(deadline, EndQuery{time});
     return {id, deadline};
 }
@@ -109,6 +115,7 @@ void OwnQueries::on_response(TimePoint now, const QueryResponse& response, const
                      {.kind = is_ack ? QueryReply::Kind::ack : QueryReply::Kind::answer,
                       .from = std::string(response.from),
                       .payload = to_bytes(response.payload.bytes)}});
+    if (query.enough > 0 && query.answers.size() >= query.enough) end(response.time);
 }
 
 void OwnQueries::cancel(QueryId id) {

@@ -49,6 +49,7 @@ private:
         QueryId id{};
         std::uint32_t wire_id = 0;
         TimePoint deadline{};
+        std::size_t enough = 0;  // QueryOptions::enough
         std::size_t reply_bytes = 0;
         std::set<std::string, std::less<>> acks;
         std::set<std::string, std::less<>> answers;
@@ -59,7 +60,7 @@ private:
     Bytes encode(std::uint32_t wire_id, Duration timeout, std::string_view name, BytesView payload,
                  const QueryOptions& options) const;
     // Starts to accept replies to the query that was just encoded.
-    StartedQuery open(std::uint32_t wire_id, TimePoint deadline);
+    StartedQuery open(std::uint32_t wire_id, TimePoint deadline, std::size_t enough);
     void count(const QueryResponse& response, Vote& vote) const;
     bool is_lost(const Vote& vote) const;
 

@@ -53,7 +53,7 @@ foreach(name virtual_network detection_time lossy_member shared_state cancellati
     example_test(${name} example_${name})
 endforeach()
 
-foreach(name serf_admission serf_keys serf_network)
+foreach(name serf_admission serf_keys serf_loops serf_network)
     example(${name} memberlist::serf_testing)
     example_test(${name} example_${name})
 endforeach()

@@ -185,6 +185,19 @@ TEST_CASE("async_query() ends with enough answers, or else at its deadline") {
     CHECK((all.network.now() - begin == 1min) == (enough == 0 || enough == 3));
 }
 
+TEST_CASE("the parameter of async_query() wins over QueryOptions::enough, unless it is zero") {
+    const std::size_t enough = GENERATE(0U, 2U);
+    Cluster all(4);
+    QueryOptions options = for_a_minute();
+    options.enough = 1;
+    std::optional<Result<QueryReplies>> replies;
+    async_query(all.first(), "load", "", options, enough, all.into(replies));
+    all.answer_at(1);
+    REQUIRE(all.nodes[2].serf.respond(all.nodes[2].notes->queries.back(), as_bytes("yes")));
+    all.await(replies);
+    CHECK(replies->value().answers.size() == (enough == 0 ? 1 : 2));
+}
+
 TEST_CASE("queries that have enough answers or are canceled do not count as open") {
     const bool cancels = GENERATE(true, false);
     Cluster all(0);

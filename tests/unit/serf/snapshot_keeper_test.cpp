@@ -55,6 +55,24 @@ TEST_CASE("a snapshot is rewritten with one timer at a time, and keeps the membe
     CHECK(parse_snapshot(k.folder.read(), false).nodes.contains("old"));
 }
 
+TEST_CASE("lines that may wait are written by the next timer, or with a line that may not") {
+    Keeping k;
+    k.keeper.append("clock: 1\n");
+    while (k.timers > 0) k.fire();
+    k.keeper.append("alive: a 10.0.0.1:1\n", true);
+    k.keeper.append("alive: b 10.0.0.2:1\n", true);
+    CHECK_FALSE(parse_snapshot(k.folder.read(), false).nodes.contains("a"));
+    REQUIRE(k.timers == 1);
+    SECTION("the timer") {
+        k.fire();
+        CHECK(k.folder.read().ends_with("alive: a 10.0.0.1:1\nalive: b 10.0.0.2:1\n"));
+    }
+    SECTION("a clock") {
+        k.keeper.append("event-clock: 7\n");
+        CHECK(k.folder.read().ends_with("alive: b 10.0.0.2:1\nevent-clock: 7\n"));
+    }
+}
+
 TEST_CASE("if there is no memory for the snapshot's timer, the next line asks again") {
     Keeping k;
     k.lacks_memory = true;

@@ -277,6 +277,15 @@ TEST_CASE("a client of the RPC follows the agent's log, from the lines of the pa
     CHECK(lines.back().ends_with("[INFO] memberlist: new"));
 }
 
+TEST_CASE("a client of the RPC sends a query without a handler, but follows nothing without one",
+          "[tools][loopback]") {
+    const Agent agent;
+    serf::RpcClient client = agent.client();
+    CHECK(client.query("q", {}, {.wants_acks = true, .timeout = std::chrono::milliseconds(50)}, nullptr));
+    CHECK(client.follow_events("*", nullptr).error().code == Errc::invalid_argument);
+    CHECK(client.follow_log(LogLevel::info, nullptr).error().code == Errc::invalid_argument);
+}
+
 TEST_CASE("a client of the RPC declares that a failed member has left, and removes it", "[tools][loopback]") {
     testing::Network network;
     const Agent agent({}, &network);
