@@ -2,12 +2,19 @@ package main
 
 import (
 	"encoding/base64"
+	"fmt"
 	"io"
+	"log"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/serf/serf"
 )
 
-const guestName = "guest"
+const (
+	guestName     = "guest"
+	channelEvents = 65_536 // as many as our EventChannel holds
+)
 
 func guestConfig(s setup, events chan<- serf.Event) *serf.Config {
 	config := serf.DefaultConfig()
@@ -36,22 +43,72 @@ func serfGuest(s setup) operation {
 		}
 	}()
 	node := joinPool(s, guestConfig(s, events))
+	return func() int { return int(succeeded.Load()) + sumOfRoles(node) }
+}
+
+func sumOfRoles(node *serf.Serf) (sum int) {
+	for _, member := range node.Members() {
+		if member.Status == serf.StatusAlive {
+			sum += len(member.Tags["role"])
+		}
+	}
+	return sum
+}
+
+// quietConfig has no periodic push/pulls, whose time would count toward some task.
+func quietConfig(s setup, events chan<- serf.Event) *serf.Config {
+	config := guestConfig(s, events)
+	config.MemberlistConfig.PushPullInterval = 0
+	return config
+}
+
+// loopOverPool joins a pool. Its operation adds up the roles of the living members.
+func loopOverPool(s setup) operation {
+	node := joinPool(s, quietConfig(s, nil))
+	return func() int { return sumOfRoles(node) }
+}
+
+// loopAfterChanges is like loopOverPool, but each operation first waits until a member has changed.
+func loopAfterChanges(s setup) operation {
+	events := make(chan serf.Event, channelEvents)
+	node := joinPool(s, quietConfig(s, events))
 	return func() int {
-		sum := int(succeeded.Load())
-		for _, member := range node.Members() {
-			if member.Status == serf.StatusAlive {
-				sum += len(member.Tags["role"])
+		timeout := time.AfterFunc(10*time.Second, func() { log.Fatal("rpc-peer: no member has changed") })
+		defer timeout.Stop()
+		for (<-events).EventType() != serf.EventMemberUpdate {
+		}
+		return sumOfRoles(node)
+	}
+}
+
+// recordPool joins a pool, with a snapshot file at the path in the payload. Its operation returns
+// the number of living members. At its end, it prints how many joins and failures it has read.
+func recordPool(s setup) operation {
+	var joins, failures atomic.Int64
+	events := make(chan serf.Event, channelEvents)
+	go func() {
+		for event := range events {
+			switch news, _ := event.(serf.MemberEvent); event.EventType() {
+			case serf.EventMemberJoin:
+				joins.Add(int64(len(news.Members)))
+			case serf.EventMemberFailed:
+				failures.Add(int64(len(news.Members)))
 			}
 		}
-		return sum
+	}()
+	config := quietConfig(s, events)
+	config.SnapshotPath = string(s.payload)
+	node := joinPool(s, config)
+	atEndOfInput = func() {
+		check(node.Shutdown())
+		fmt.Printf("%d\n%d\n", joins.Load(), failures.Load())
 	}
+	return node.Memberlist().NumMembers
 }
 
 // findByRole joins a pool. Its operation counts the living members whose role is the payload.
 func findByRole(s setup) operation {
-	config := guestConfig(s, nil)
-	config.MemberlistConfig.PushPullInterval = 0
-	node, role := joinPool(s, config), string(s.payload)
+	node, role := joinPool(s, quietConfig(s, nil)), string(s.payload)
 	return func() int {
 		var found []serf.Member
 		for _, member := range node.Members() {

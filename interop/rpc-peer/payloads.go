@@ -1,7 +1,8 @@
 // `rpc-peer payloads` has the arguments, input and output of tests/bench/live/payloads.cpp. Of its
 // tasks, members and push-pull use memberlist alone, guest uses Serf, and the echoes and service
 // use net/rpc. Our Go package does read and write, and two more echoes: package-echo and
-// uncompressed-echo. The task find is that of lookups.cpp. pool.go has the guests' counterpart.
+// uncompressed-echo. The tasks find, loop, changed-loop and record are those of lookups.cpp.
+// pool.go has the guests' counterpart.
 
 package main
 
@@ -186,8 +187,13 @@ var payloadTasks = map[string]func(setup) operation{
 	"service":           serviceMember,
 	"guest":             serfGuest,
 	"find":              findByRole,
-	"pool":              func(s setup) operation { return imitatePool(s, func(int) string { return "web" }) },
-	"mixed-pool":        func(s setup) operation { return imitatePool(s, mixedRole) },
+	"loop":              loopOverPool,
+	"changed-loop":      loopAfterChanges,
+	"record":            recordPool,
+	"pool":              func(s setup) operation { return imitatePool(s, webRole).runSecond },
+	"mixed-pool":        func(s setup) operation { return imitatePool(s, mixedRole).runSecond },
+	"changing-pool":     func(s setup) operation { return imitatePool(s, webRole).changeMember },
+	"failing-pool":      func(s setup) operation { return imitatePool(s, webRole).failMembers },
 	"push-pull":         pushPull,
 	"members":           loopOverMembers,
 	"read":              func(s setup) operation { return useTable(s, false) },
@@ -204,6 +210,9 @@ func startTask(name string, s setup) batch {
 	return repeated(payloadTasks[name](s))
 }
 
+// atEndOfInput lets a task end in good order.
+var atEndOfInput = func() {}
+
 func runPayloads(args []string) {
 	if len(args) != 6 {
 		log.Fatal("rpc-peer: unknown arguments")
@@ -214,4 +223,5 @@ func runPayloads(args []string) {
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		fmt.Println(operate(must(strconv.Atoi(lines.Text()))))
 	}
+	atEndOfInput()
 }

@@ -1,7 +1,8 @@
 // The task pool imitates a Serf cluster for one guest. The payload is the number of members. Each
 // has an address of its own, counting from the given one, where it answers pings and push/pulls. An
 // operation is one second of churn, and returns the number of push/pulls since the one before.
-// The task mixed-pool is the same with several roles.
+// The task mixed-pool is the same with several roles. In changing-pool, an operation changes one
+// member instead. In failing-pool, it lets a fifth of the members fail.
 
 package main
 
@@ -14,6 +15,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -27,6 +29,11 @@ import (
 // With LAN settings, a member sends 15 packets of gossip per second, and so receives as many. Among
 // 1,000 to 9,999 members, it sends each message 16 times; here, the 16th comes with a ping.
 const packetsPerSecond = 16
+
+const (
+	failingShare      = 5  // one in so many members fails
+	failuresPerPacket = 25 // they fit into 1,400 bytes
+)
 
 // nodeState is a member in a push/pull.
 type nodeState struct {
@@ -60,7 +67,10 @@ type pool struct {
 	statusTimes map[string]uint64
 	events      []fields
 	pushPulls   int
+	changes     int
 }
+
+func webRole(int) string { return "web" }
 
 // mixedRole gives 5,000 members three servers of Consul, 50 caches and 500 web servers.
 func mixedRole(number int) string {
@@ -75,7 +85,7 @@ func mixedRole(number int) string {
 	return "node"
 }
 
-func imitatePool(s setup, roleOf func(number int) string) operation {
+func imitatePool(s setup, roleOf func(number int) string) *pool {
 	block := must(aes.NewCipher(must(base64.StdEncoding.DecodeString(s.key))))
 	p := &pool{
 		sealer:      sealer{must(cipher.NewGCM(block))},
@@ -85,7 +95,7 @@ func imitatePool(s setup, roleOf func(number int) string) operation {
 	for number := range must(strconv.Atoi(string(s.payload))) {
 		p.addMember(roleOf(number))
 	}
-	return p.runSecond
+	return p
 }
 
 func (p *pool) addMember(role string) poolMember {
@@ -217,11 +227,49 @@ func (p *pool) churn() (early, late [][]byte) {
 	return early, append(early, encode(deadType, fields{"Node": leaver, "From": leaver, "Incarnation": 1}))
 }
 
+func (p *pool) guestAddress() *net.UDPAddr {
+	return &net.UDPAddr{IP: p.guest.Addr, Port: int(p.guest.Port)}
+}
+
+// changeMember adds a letter to the role of the next member, and tells the guest. It returns 1.
+func (p *pool) changeMember() int {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	member := &p.members[p.changes%len(p.members)]
+	p.changes++
+	tags := decode[map[string]string](member.Meta)
+	tags["role"] += "x"
+	member.Meta = encode(serfTags, tags)
+	member.Incarnation++
+	must(member.socket.WriteToUDP(p.packet(member.alive()), p.guestAddress()))
+	return 1
+}
+
+// failMembers tells the guest at once that the last members are dead, and returns their number.
+func (p *pool) failMembers() int {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	witness := p.members[0]
+	var news, packets [][]byte
+	for i := len(p.members) - len(p.members)/failingShare; i < len(p.members); i++ {
+		member := &p.members[i]
+		member.State = memberlist.StateDead
+		news = append(news, encode(deadType, fields{"Node": member.Name, "From": witness.Name, "Incarnation": member.Incarnation}))
+	}
+	for messages := range slices.Chunk(news, failuresPerPacket) {
+		packets = append(packets, p.packet(messages...))
+	}
+	for _, packet := range packets {
+		must(witness.socket.WriteToUDP(packet, p.guestAddress()))
+	}
+	return len(news)
+}
+
 func (p *pool) runSecond() (pushPulls int) {
 	began := time.Now()
 	p.mutex.Lock()
 	news, lateNews := p.churn()
-	living, guest := p.members[p.departed:], &net.UDPAddr{IP: p.guest.Addr, Port: int(p.guest.Port)}
+	living, guest := p.members[p.departed:], p.guestAddress()
 	p.mutex.Unlock()
 	for i := 1; i <= packetsPerSecond; i++ {
 		sender := living[rand.IntN(len(living))]

@@ -55,6 +55,8 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
 endif()
 
 # The C++ side of scripts/bench.
+benchmark_program(plain_node plain_node.cpp)
+target_link_libraries(plain_node PRIVATE memberlist)
 find_package(benchmark QUIET)
 if(benchmark_FOUND)
     file(GLOB speed_sources CONFIGURE_DEPENDS speed/*.cpp)

@@ -5,7 +5,7 @@ import time
 
 import kernel
 from nodes import NETWORKS, wait_until
-from payloads import Contestant, Program, Work, commands, take_turns
+from payloads import Contestant, Program, Work, commands
 from plan import Bench, figure
 from single import NODE_CORE, SENDER_CORE
 
@@ -52,7 +52,7 @@ def watch_churn(guests: dict[str, Guest], seconds: int) -> dict[str, dict]:
 
 
 def measure_guest(bench: Bench) -> dict[str, dict]:
-    """The loops over the members come last, so that their time and garbage count nowhere else."""
+    """The check of the members comes last, so that its time and garbage count nowhere else."""
     members, seconds = bench.plan.guest_members, bench.plan.guest_seconds
     work = Work("guest", "guest", b"%d" % members, SUM_PER_MEMBER * members + SUM_PER_SECOND * seconds)
     with contextlib.ExitStack() as stack:
@@ -60,6 +60,4 @@ def measure_guest(bench: Bench) -> dict[str, dict]:
         figures = watch_churn(guests, seconds)
         for guest in guests.values():
             guest.wait_for_all_news()
-        turns = take_turns(bench, guests)
-    return {column: {"guest": figures[column] | {"loop": figure("ms", [1000 * turn[column] for turn in turns])}}
-            for column in guests}
+    return {column: {"guest": figures[column]} for column in guests}

@@ -1,8 +1,14 @@
-// live_lookups: a guest in the pool of interop/rpc-peer, driven by lookups.py; see payloads.hpp. It
-// counts members or instances where other programs count bytes. The tasks:
+// live_lookups: a guest in the pool of interop/rpc-peer, driven by lookups.py and membership.py;
+// see payloads.hpp. It counts members or instances where other programs count bytes. The tasks:
 //
-//   find    finds the living members whose role is the payload
-//   watch   as a client of Consul, watches one more service at the HTTP address in the payload
+//   find           finds the living members whose role is the payload
+//   watch          as a client of Consul, watches one more service at the payload's HTTP address
+//   loop           adds up the roles of the living members
+//   changed-loop   waits until a member has changed, and then does the same
+//   record         keeps a snapshot file at the path in the payload, and counts the living members.
+//                  At its end, it prints how many joins and failures it has read from a channel
+#include <thread>
+
 #include "payloads.hpp"
 #include "serf/consul.hpp"
 #include "serf/consul_watch.hpp"
@@ -36,6 +42,54 @@ void find_by_role(const Setup& setup) {
     bench::repeat_on_demand([&] { return node.find_members(is_wanted).size(); });
 }
 
+std::size_t sum_of_roles(const serf::Serf& node) {
+    std::size_t sum = 0;
+    for (const serf::Member& member : node.shared_members())
+        if (member.status == serf::MemberStatus::alive) sum += member.tag("role").value_or("").size();
+    return sum;
+}
+
+std::size_t members_with(serf::MemberChange change, const serf::Event& event) {
+    const auto* news = std::get_if<serf::MemberEvent>(&event);
+    return news != nullptr && news->change == change ? news->members.size() : 0;
+}
+
+void loop(const Setup& setup) {
+    const serf::Serf node = join_pool(setup, serf::Config::lan());
+    bench::repeat_on_demand([&] { return sum_of_roles(node); });
+}
+
+void loop_after_changes(const Setup& setup) {
+    serf::EventChannel events;
+    serf::Config config = serf::Config::lan();
+    config.events = events;
+    const serf::Serf node = join_pool(setup, config);
+    bench::repeat_on_demand([&] {
+        while (members_with(serf::MemberChange::update, events.next(timeout).value().event) == 0) {
+        }
+        return sum_of_roles(node);
+    });
+}
+
+void record(const Setup& setup) {
+    serf::EventChannel events;
+    serf::Config config = serf::Config::lan();
+    config.events = events;
+    config.snapshot = setup.payload;
+    // The channel ends with the node. If there never is one, the timeout ends this thread.
+    const std::jthread reader([&] {
+        std::size_t joins = 0;
+        std::size_t failures = 0;
+        while (const auto next = events.next(6 * timeout)) {
+            joins += members_with(serf::MemberChange::join, next->event);
+            failures += members_with(serf::MemberChange::failed, next->event);
+        }
+        std::cout << joins << '\n' << failures << '\n';
+    });
+    const serf::Serf node = join_pool(setup, config);
+    bench::repeat_on_demand([&] { return node.memberlist().member_count(); });
+}
+
 void watch_services(const Setup& setup) {
     const serf::ConsulClient client{.node_id = "00000000-0000-4000-8000-000000000001", .build = "1.20.1"};
     const serf::Serf node = join_pool(setup, serf::consul_config(client).value());
@@ -55,6 +109,12 @@ int main(int argc, char** argv) try {
         find_by_role(setup);
     else if (setup.task == "watch")
         watch_services(setup);
+    else if (setup.task == "loop")
+        loop(setup);
+    else if (setup.task == "changed-loop")
+        loop_after_changes(setup);
+    else if (setup.task == "record")
+        record(setup);
     else
         throw std::runtime_error("unknown task");
 } catch (const std::exception& error) {

@@ -27,19 +27,18 @@ QUERY_WAIT_SECONDS = 25  # what a watch asks for
 AGENT_PORT, RPC_PORT = PORT + 1, 7373
 
 
-def start_pool(stack: contextlib.ExitStack, bench: Bench) -> str:
-    """Returns the host of the pool's first member."""
+def start_pool(stack: contextlib.ExitStack, bench: Bench, task: str = "mixed-pool") -> tuple[Program, str]:
+    """Returns the pool, and the host of its first member."""
     host = f"127.{next(NETWORKS)}.0.1"
     (bench.folder / "payload").write_text(str(bench.plan.guest_members))
-    Program(stack, bench, [bench.programs / "rpc-peer", "payloads", "mixed-pool"], "responder", host, SENDER_CORE)
-    return host
+    return Program(stack, bench, [bench.programs / "rpc-peer", "payloads", task], "responder", host, SENDER_CORE), host
 
 
 class Finder(Contestant):
     """A guest that finds the members with a role, in a pool of its own."""
 
     def start(self) -> None:
-        host = start_pool(self.stack, self.bench)
+        _, host = start_pool(self.stack, self.bench)
         (self.bench.folder / "payload").write_bytes(self.work.payload)
         self.programs.append(self.launch("caller", host, NODE_CORE))
         wait_until(f"{self.command[0]} finds all members", lambda: self.operate(1) == self.work.handled_bytes, 10)
@@ -49,7 +48,7 @@ class Agent(Contestant):
     """An agent in a pool of its own. `serf members` asks it, with the payload as its options."""
 
     def start(self) -> None:
-        host = start_pool(self.stack, self.bench)
+        _, host = start_pool(self.stack, self.bench)
         self.rpc = f"{host}:{RPC_PORT}"
         self.process = start(["taskset", "-c", str(NODE_CORE), *self.command, f"--bind={host}:{AGENT_PORT}", f"--encrypt={KEY}",
                               f"--join={host}:{PORT}", *self.rpc_option()], self.bench.errors, dies_with_parent=True,
@@ -113,7 +112,7 @@ def measure_watches(bench: Bench) -> Figures:
     """Each watch has a thread, so the threads that appear with them show their processor time."""
     seconds = bench.plan.guest_seconds
     with contextlib.ExitStack() as stack:
-        host = start_pool(stack, bench)
+        _, host = start_pool(stack, bench)
         (bench.folder / "payload").write_text(stack.enter_context(idle_consul(host)))
         client = Program(stack, bench, [bench.programs / "live_lookups", "watch"], "caller", host, NODE_CORE)
         pid = client.process.pid

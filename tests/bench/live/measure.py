@@ -17,6 +17,7 @@ import guest
 import kernel
 import lookups
 import lost_hosts
+import membership
 import payloads
 import peers
 import single
@@ -38,9 +39,11 @@ ROWS = {
     "messages": single.measure_messages,
     "requests": calls.measure_requests,
     "payloads": payloads.measure_payloads,
-    "payloads-async": functools.partial(payloads.measure_payloads, is_async=True),
+    "payloads-async": functools.partial(payloads.measure_payloads, part="async"),
+    "payloads-tables": functools.partial(payloads.measure_payloads, part="tables"),
     "guest": guest.measure_guest,
     "lookups": lookups.measure_lookups,
+    "membership": membership.measure_membership,
     "start": single.measure_start,
     "streams": streams.measure_streams,
     "tables": tables.measure_tables,

@@ -22,6 +22,8 @@ ECHO_BYTES = {"100 B": 100, "1 kB": 1_000, "4 kB": 4_000, "64 kB": 64_000, "1 MB
 # Ten sizes and nine other members have no common divisor, so each member gets each size.
 SERVICE_BYTES = [round(4_000 * 75 ** (i / 9)) for i in range(10)]
 REQUEST_TASKS = ("echo", "plain-echo", "async-echo", "service")
+# These tasks can be measured alone, as the row payloads-PART.
+PARTS = {"async-echo": "async", "read": "tables", "write": "tables"}
 STATE_BYTES = 1_000_000
 OTHER_MEMBERS = range(999)
 # These are the same in payloads.cpp and in rpc-peer.
@@ -202,13 +204,13 @@ def take_turns(bench: Bench, contestants: dict[str, Contestant]) -> list[dict[st
     return [{column: contestant.run_round() for column, contestant in contestants.items()} for _ in range(rounds)]
 
 
-def measure_payloads(bench: Bench, is_async: bool = False) -> dict[str, dict]:
+def measure_payloads(bench: Bench, part: str = "") -> dict[str, dict]:
     """Measures each work with new processes. A ratio compares a round with Go's in the same turn."""
     figures: dict[str, dict] = {}
     wanted = [work for work in all_work() if re.search(bench.plan.payload_rows, work.name)]
     if not wanted:
         raise Failed(f"--rows matches none of {[work.name for work in all_work()]}")
-    for work in (work for work in wanted if (work.task == "async-echo") == is_async):
+    for work in (work for work in wanted if PARTS.get(work.task, "") == part):
         kind = Service if work.task == "service" else Contestant
         with contextlib.ExitStack() as stack:
             contestants = {column: kind(stack, bench, work, command) for column, command in commands(bench, work.task).items()}

@@ -40,6 +40,7 @@ class Plan:
     service_calls: int = 90  # by each member between two restarts
     guest_members: int = 5_000
     guest_seconds: int = 150  # Go collects its garbage at least every 120
+    settle_seconds: float = 1  # that still count after a join, or after failures
 
 
 # Only shows that everything works. In so small a cluster, gossip reaches all nodes at once.
@@ -47,7 +48,8 @@ QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=
              changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000, ping_rounds=1, rest=(3, 0.3, 1),
              table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5, tables=(3, 100, 1, 1), push_pull_seconds=0.3,
              detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1, lost_hosts=(3, 4, 1),
-             steady_writes=(3, 1), payloads=(1, 0.002), service_calls=9, guest_members=50, guest_seconds=2)
+             steady_writes=(3, 1), payloads=(1, 0.002), service_calls=9, guest_members=50, guest_seconds=2,
+             settle_seconds=0.1)
 
 
 @dataclasses.dataclass(frozen=True)

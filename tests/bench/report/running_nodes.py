@@ -98,15 +98,13 @@ starts no push/pull. Each second brings a join, a departure and a user event, wh
 a ping. The script checks that the guests have followed these changes.
 
 This is a single run of {seconds} s after the join, so it ends before Go's first periodic push/pull. CPU time includes the kernel's. RSS is
-read each second, and includes the code that both programs have for other benchmarks. Afterwards, the guests take {rounds} turns at the loop,
-which reads one tag of each member. RSS and the loop's time are medians.
+read each second, and includes the code that both programs have for other benchmarks; the table has the median.
 """
 GUEST_LINES = (
     ("CPU time to start and join", "guest/join"),
     ("CPU time per minute after that", "guest/cpu"),
     ("resident memory (RSS)", "guest/memory"),
     ("push/pulls, including the join", "guest/push-pulls"),
-    ("CPU time of a loop over `members()`", "guest/loop"),
 )
 LOOKUPS = """\
 ## Finding members among 5,000
@@ -130,6 +128,32 @@ LOOKUP_LINES = {
     "agent, tag": "the agent's time for `serf members -tag`, which lists 50",
     "agent, all": "the agent's time for `serf members`, which lists all",
 }
+MEMBERSHIP = """\
+## Loops, joins and failures among 5,000
+
+`scripts/bench --live --only membership` measures CPU time in the same pool, without churn or periodic push/pulls. **Above a ratio of 1, Go is
+better.**
+
+{table}
+
+The loop reads one tag of each member, from `shared_members()` or from Go's `Members()`. For the second row, the pool changes one member's
+tags. The guest waits for that event and then loops, and the time includes both.
+
+For the last two rows, each turn has a new pool and a new guest. The guest keeps a snapshot file, and a thread reads its `EventChannel`; Go's
+has `SnapshotPath` and an `EventCh` of the same size. The time runs from the program's start, or from the news of the failures, until a second
+after the member list is right. The figures are medians of {rounds} turns, and of each turn's ratios.
+
+The script checks each loop's result, and that our channel and our file get every join and failure. Go's Serf drops what its inner queues
+have no room for, and so does less work. In the median, its channel got {join[events]} joins and {failures[events]} failures, and its file
+{join[lines]} and {failures[lines]}.
+"""
+MEMBERSHIP_LINES = {
+    "loop": "a loop over all members",
+    "loop after a change": "a change of one member, and then that loop",
+    "join": "starting and joining, with a channel and a snapshot file",
+    "failures": "1,000 failures at once, with the same",
+}
+PAYLOAD_ROWS = ("payloads", "payloads-async", "payloads-tables")
 # For each work: what it is, and the peer.
 PAYLOAD_LINES = {
     **{size: (f"echo of JSON, {size}", "`net/rpc`") for size in ("100 B", "1 kB", "4 kB", "64 kB", "1 MB")},
@@ -148,7 +172,7 @@ lower priority than the seeds (`nice 19`).
 
 [Performance](../performance.md#memory) gives the resident memory of one process. These two measures are lower: the proportional set size
 (PSS) divides shared program code among the processes, and private memory leaves it out. The last row is a single run, with 64 bytes of
-metadata and no compression. Go is the same plain node as there.
+metadata and no compression. These rows compare `memberlist-agent` with the bare Go node.
 
 {table}
 """
@@ -261,13 +285,14 @@ COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "lost": (LOST, L
 # What the manual calls the figures of a row, if not by the row's name.
 SUBJECTS = {"messages": "floods of messages", "start": "the time to start", "steps": "the longest step", "rest": "idle nodes",
             "table": "private memory", "many": "2,000 nodes", "detection": "detection time", "lost": "lost hosts",
-            "payloads": "requests, members and tables", "guest": "a guest among Serf members", "lookups": "finding members",
+            "payloads": "requests and members", "payloads-tables": "reading and writing a table", "guest": "a guest among Serf members",
+            "lookups": "finding members", "membership": "loops, joins and failures",
             "requests": "rates of requests", "tables": "tables beside chitchat", "changes": "joins and leaves", "sizes": "idle nodes"}
 
 
 def subject(row: str) -> str:
     """Rows such as "changes-go" and "changes-cpp" share a subject."""
-    return SUBJECTS.get(row.partition("-")[0], row)
+    return SUBJECTS.get(row) or SUBJECTS.get(row.partition("-")[0], row)
 
 
 def origins(results: dict) -> list[tuple[str, dict]]:
@@ -282,7 +307,7 @@ def without_releases(results: dict) -> dict:
 
 
 def is_release(row: str, column: str) -> bool:
-    return row in ("payloads", "payloads-async", "guest") and column.startswith("C++ ")
+    return row in (*PAYLOAD_ROWS, "guest") and column.startswith("C++ ")
 
 
 def summary(results: dict, shows_releases: bool = False) -> dict[str, str]:
@@ -294,10 +319,12 @@ def summary(results: dict, shows_releases: bool = False) -> dict[str, str]:
         parts["payloads"] = payloads_section(payloads)
     if "lookups" in results:
         parts["lookups"] = lookups_section(columns["C++"]["lookups"], columns["Go"]["lookups"])
+    if "membership" in results:
+        parts["membership"] = membership_section(columns["C++"]["membership"], columns["Go"]["membership"])
     if "guest" in results:
         ours = columns["C++"]["guest"]
         parts["guest"] = GUEST.format(table=table(columns | ratios(columns, "guest", "Go"), GUEST_LINES),
-                                      seconds=ours["memory"]["count"], rounds=ours["loop"]["count"])
+                                      seconds=ours["memory"]["count"])
     return parts
 
 
@@ -313,19 +340,29 @@ def buffers(results: dict) -> str:
     return BUFFERS.format(size=size, scope=f"For the benchmarks {parts}", others=" The other figures are measured with the host's limits.")
 
 
-def lookups_section(ours: dict, peer: dict) -> str:
+def turns_table(ours: dict, peer: dict, labels: dict[str, str]) -> str:
     lines = ["| | C++ | Go | C++ / Go |", "|---|---:|---:|---:|"]
     lines += [f"| {label} | {shown(ours, f'{work}/cpu')} | {shown(peer, f'{work}/cpu')} | {ours[work]['ratio']['median']:.2f} |"
-              for work, label in LOOKUP_LINES.items()]
+              for work, label in labels.items()]
+    return "\n".join(lines)
+
+
+def membership_section(ours: dict, peer: dict) -> str:
+    kept = {step: {count: f"{peer[step][count]['median']:,.0f}" for count in ("events", "lines")} for step in ("join", "failures")}
+    return MEMBERSHIP.format(table=turns_table(ours, peer, MEMBERSHIP_LINES), rounds=ours["loop"]["cpu"]["count"], **kept)
+
+
+def lookups_section(ours: dict, peer: dict) -> str:
     watches = ours["watches"]
-    return LOOKUPS.format(table="\n".join(lines), rounds=ours["find cache"]["cpu"]["count"], memory=watches["memory"]["max"],
-                          cpu=shown(watches, "cpu"), process=shown(watches, "process"), seconds=watches["memory"]["count"])
+    return LOOKUPS.format(table=turns_table(ours, peer, LOOKUP_LINES), rounds=ours["find cache"]["cpu"]["count"],
+                          memory=watches["memory"]["max"], cpu=shown(watches, "cpu"), process=shown(watches, "process"),
+                          seconds=watches["memory"]["count"])
 
 
 def payloads_by_column(results: dict) -> dict[str, dict]:
-    """Joins the two rows that share a table."""
+    """Joins the rows that share a table."""
     columns: dict[str, dict] = {}
-    for row in ("payloads", "payloads-async"):
+    for row in PAYLOAD_ROWS:
         for name, column in results.get(row, {}).get("figures", {}).items():
             columns.setdefault(name, {}).update(column["payloads"])
     return columns

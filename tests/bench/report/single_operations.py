@@ -13,14 +13,22 @@ metadata. [benchmarks.md](internals/benchmarks.md) has the other operations.
 {rows}
 """
 MEMORY = """\
-`scripts/bench` measures the resident memory (RSS) of `memberlist-agent` and of a plain Go node (`interop/plain-peer`), 20 seconds
-after they have learned of the members. Each member has 64 bytes of metadata, and compression is off. Most of an empty agent is shared
-program code. Go's figures vary widely, because they depend on when it has last collected its garbage.
+`scripts/bench --memory` measures the resident memory (RSS) of four programs, 20 seconds after they have learned of the members. A bare node
+only creates a node and counts its members (`tests/bench/plain_node.cpp` and `interop/plain-peer`). The agents are `memberlist-agent --serf`
+and `serf agent`. Each member has 64 bytes of metadata, which are five tags, and compression is off. The script checks that each program
+knows all members.
 
 {rows}
 
+Without members, most of the memory is shared program code. Each figure is a single run. Go's figures vary widely, because they depend on
+when it has last collected its garbage. Our bare node raises `limits.members_bytes` to 32 MiB, because the default has room for only 94,000
+such members. Our Serf node has room for 46,000, so the last row has no agents.
+
 ![Memory by number of members](benchmarks-memory.svg)
 """
+# The programs of speed/memory.py, with their colors and lines in the plot.
+MEMORY_COLUMNS = (("bare node, C++", "#4477aa", "o-"), ("bare node, Go", "#cc6677", "o-"),
+                  ("Serf agent, C++", "#4477aa", "s--"), ("Serf agent, Go", "#cc6677", "s--"))
 REFERENCE = """\
 ## Single operations
 
@@ -76,9 +84,10 @@ def table(rows):
 
 
 def memory_table(memory):
-    lines = ["| Members | C++ | Go |", "|---:|---:|---:|"]
-    for members, (cpp, go) in memory.items():
-        lines.append(f"| {int(members):,} | {cpp:.1f} MB | {go:.1f} MB |")
+    lines = [f"| Other members | {' | '.join(label for label, *_ in MEMORY_COLUMNS)} |", "|---:|" + "---:|" * len(MEMORY_COLUMNS)]
+    for members, sizes in memory.items():
+        cells = [f"{size:.1f} MB" for size in sizes] + [""] * (len(MEMORY_COLUMNS) - len(sizes))
+        lines.append(f"| {int(members):,} | {' | '.join(cells)} |")
     return "\n".join(lines)
 
 
@@ -91,9 +100,9 @@ def plot(results):
     axes.set(xscale="log", xlabel="Go's processor time divided by ours")
     files.save_plot(figure, "benchmarks-speed")
     figure, axes = pyplot.subplots(figsize=(6, 3.5))
-    members = [max(1, int(count)) for count in results["memory"]]
-    for side, label, color in ((0, "C++", "#4477aa"), (1, "Go", "#cc6677")):
-        axes.plot(members, [sizes[side] for sizes in results["memory"].values()], "o-", label=label, color=color)
+    for side, (label, color, line) in enumerate(MEMORY_COLUMNS):
+        points = {max(1, int(count)): sizes[side] for count, sizes in results["memory"].items() if side < len(sizes)}
+        axes.plot(list(points), list(points.values()), line, label=label, color=color)
     axes.set(xscale="log", yscale="log", xlabel="members", ylabel="MB")
     axes.legend()
     files.save_plot(figure, "benchmarks-memory")

@@ -7,21 +7,19 @@ import pathlib
 import re
 import subprocess
 import sys
-import time
 
+from memory import measure_memory
 from rows import BESIDE_OPENSSL, ROWS
 
 HERE = pathlib.Path(__file__).parent
-sys.path += [str(HERE.parent / "report"), str(HERE.parents[1] / "support")]
+sys.path.append(str(HERE.parent / "report"))
 import files  # noqa: E402
 import page  # noqa: E402
 import single_operations  # noqa: E402
-from crowd import Crowd  # noqa: E402
 
 CORE = "1"
 # So that the number of instructions does not depend on the processor.
 PLAIN_PROCESSOR = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-AVX2,-AVX512F,-AVX,-ERMS,-FSRM", "OPENSSL_ia32cap": "~0x200000200000000:0x0"}
-META = b"role=web;dc=eu-west-1;rack=0042;version=1.20.042;build=abcdef012"[:64]
 
 
 def on_one_core(command, **environment):
@@ -64,28 +62,6 @@ def measure_beside_openssl(options):
             for ours, alone in BESIDE_OPENSSL.items()}
 
 
-def resident_mb(pid):
-    return int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1e6
-
-
-def measure_memory(options):
-    """Returns {members: [MB of memberlist-agent, MB of plain-peer]}."""
-    result = {}
-    for members in (0, 1_000, 10_000, 100_000):
-        for program in ("memberlist-agent", "plain-peer"):
-            port = 30_000 + os.getpid() % 1_000 + len(result)
-            node = subprocess.Popen([f"{options.bin}/{program}", "--name", "n0", "--bind", f"127.0.0.1:{port}", "--compression", "none"],
-                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-            time.sleep(1)
-            if members:
-                Crowd(members).introduce(port, META)
-            time.sleep(20)
-            result.setdefault(members, []).append(resident_mb(node.pid))
-            node.kill()
-            node.wait()
-    return result
-
-
 def count_instructions(options, name):
     """Returns instructions per operation."""
     output = f"{options.folder}/callgrind.out"
@@ -120,7 +96,7 @@ def check_instructions(options):
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--bin", required=True)
+    parser.add_argument("--bin", type=pathlib.Path, required=True)
     parser.add_argument("--folder", required=True)
     parser.add_argument("--pairs", type=int, default=7)
     parser.add_argument("--rows")
@@ -131,9 +107,9 @@ def main():
     options = parser.parse_args()
     if options.instructions:
         return check_instructions(options)
-    circumstances = files.circumstances(pathlib.Path(options.bin, "plain-peer"))
+    circumstances = files.circumstances(options.bin / "plain-peer")
     if options.memory:
-        page.write("benchmarks", files.load("benchmarks") | {"memory_circumstances": circumstances, "memory": measure_memory(options)})
+        page.write("benchmarks", files.load("benchmarks") | {"memory_circumstances": circumstances, "memory": measure_memory(options.bin)})
         return 0
     rows = measure_pairs(options)
     if options.rows:
@@ -141,7 +117,7 @@ def main():
         return 0
     page.write("benchmarks", {"circumstances": circumstances, "rows": rows, "beside_openssl": measure_beside_openssl(options),
                               "memory_circumstances": circumstances,
-                              "memory": measure_memory(options)})
+                              "memory": measure_memory(options.bin)})
     return 0
 
 
