@@ -36,7 +36,7 @@ struct ConsulEvent {
     std::string id{};              ///< The UUID that the command printed.
     std::string name{};            ///< The command's option -name.
     Bytes payload{};               ///< The command's payload argument.
-    std::string node_filter{};     ///< The command's -node, a regular expression; empty if not given.
+    std::string node_filter{};     ///< The command's -node, a regular expression; may be empty.
     std::string service_filter{};  ///< The command's -service, a regular expression; may be empty.
     std::string tag_filter{};      ///< The command's -tag, a regular expression; may be empty.
 };

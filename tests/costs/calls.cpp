@@ -263,7 +263,8 @@ Figures send_reliable(Trial& trial) {
     trial.form();
     trial.begin();
     trial.expect(10);
-    // All messages carry the time of the first call, so the row also shows a call that returns late.
+    // All messages carry the time of the first call, so the row also shows a call that returns
+    // late.
     const Node to = trial.nodes[1].local_node();
     const std::string called = stamp(trial);
     for (int i = 0; i < 10; ++i) std::ignore = trial.nodes[0].send_reliable(to, as_bytes(called), 2s);

@@ -244,7 +244,8 @@ void NodeUnderTest::announce_due_leaves() {
     unannounced_.erase(due);
     operations_[id] = false;
     is_leaving_ = true;
-    step([&] { endpoint_.begin(now_, id, endpoint::Leave{timeout}, out_); });  // announces the next, too
+    // This step calls this function again, for the next leave.
+    step([&] { endpoint_.begin(now_, id, endpoint::Leave{timeout}, out_); });
 }
 
 void NodeUnderTest::announce_all_leaves() {

@@ -15,6 +15,7 @@
 #include <map>
 #include <vector>
 
+#include "base/strong_id.hpp"
 #include "core/state/member_table.hpp"
 #include "endpoint/join/address_join.hpp"
 #include "endpoint/join/ready_rule.hpp"

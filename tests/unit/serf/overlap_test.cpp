@@ -1,5 +1,5 @@
-// Joins, leaves, restarts and events that overlap. Each story is told many times, with gaps that are
-// drawn at random, because a fixed gap meets only one phase of the nodes' timers.
+// Joins, leaves, restarts and events that overlap. Each story is told many times, with gaps that
+// are drawn at random, because a fixed gap meets only one phase of the nodes' timers.
 #include "base/rng.hpp"
 #include "unit/serf/serf_cluster.hpp"
 

@@ -23,8 +23,8 @@ namespace memberlist::agent {
 // Thread-safe.
 class EventHandlers {
 public:
-    // A command is killed after `timeout`. If that is zero, a command may take any time, and the log
-    // warns of it after `warn_after`. `metrics` outlives this object.
+    // A command is killed after `timeout`. If that is zero, a command may take any time, and the
+    // log warns of it after `warn_after`. `metrics` outlives this object.
     EventHandlers(std::vector<EventHandler> handlers, Duration timeout, Logger log, MetricsSink& metrics,
                   Duration warn_after = std::chrono::minutes(1));
     // Kills the running command, drops the queued events, and logs both.
