@@ -180,17 +180,18 @@ void form_with_echo(Trial& trial) {
     trial.form();
 }
 
-Figures requests_in_turn(Trial& trial, std::size_t count, std::size_t bytes) {
+Figures requests_in_turn(Trial& trial, std::size_t count, std::size_t bytes, Duration pause = 0s) {
     form_with_echo(trial);
     trial.begin();
     const std::string payload = records(trial, bytes);
-    return time_calls(trial, count, 0s, [&](std::size_t) {
-        return trial.nodes[0].request(Trial::name_of(1), "echo", payload, 2s).has_value();
+    return time_calls(trial, count, pause, [&](std::size_t) {
+        return trial.nodes[0].request(Trial::name_of(1), "echo", payload, 5s).has_value();
     });
 }
 
 Figures small_request(Trial& trial) { return requests_in_turn(trial, 200, 100); }
 Figures large_request(Trial& trial) { return requests_in_turn(trial, 3, 64'000); }
+Figures rare_request(Trial& trial) { return requests_in_turn(trial, 20, 100, 1min); }
 
 Figures ask_owners(Trial& trial) {
     return time_calls(trial, 50, 40ms, [&](std::size_t i) {
@@ -323,6 +324,7 @@ Calls memberlist_calls() {
         {"crash", crash},
         {"small-request", small_request},
         {"large-request", large_request},
+        {"rare-request", rare_request},
         {"ask-all", ask_all},
         {"posts", posts},
         {"broadcast", broadcast},
