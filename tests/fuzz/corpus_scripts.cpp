@@ -169,6 +169,9 @@ Bytes handing_over() {
         .step(ScriptStep::wait, {40});
 }
 
+// The shutdown ends the join of the seeds, after gossip has brought a member.
+Bytes shutdown_during_join() { return ScriptWriter().step(ScriptStep::oversleep, {0}).claim(alive, 1); }
+
 Bytes relaying() {
     return ScriptWriter(frame_bits::label)
         .cluster_of(3)
@@ -261,6 +264,7 @@ std::vector<std::pair<std::string, Bytes>> endpoint_scripts() {
         {"accusations", accusations()},
         {"application", application()},
         {"handing_over", handing_over()},
+        {"shutdown_during_join", shutdown_during_join()},
         {"relaying", relaying()},
         {"member_table_full", table_full()},
         {"oversized_names", oversized_names()},

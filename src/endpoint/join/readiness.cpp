@@ -95,6 +95,11 @@ void Readiness::end(OpId operation, Errc reason, Actions& out) {
     waiting_.erase(operation);
 }
 
+void Readiness::on_shutdown(Actions& out) {
+    next_request_for_members_ = TimePoint::max();
+    end_all(Errc::shutting_down, out);
+}
+
 void Readiness::end_all(Errc reason, Actions& out) {
     while (!waiting_.empty()) end(*waiting_.begin(), reason, out);
 }

@@ -25,9 +25,11 @@ public:
     std::optional<core::StartPushPull> take_request_for_members(TimePoint now);
     // Ends the wait of `operation` with `reason`. An operation that does not wait here is ignored.
     void end(OpId operation, Errc reason, Actions& out);
-    void end_all(Errc reason, Actions& out);
+    // Ends all waits. The shutdown also ends the joins, so no push/pull may replace them.
+    void on_shutdown(Actions& out);
 
 private:
+    void end_all(Errc reason, Actions& out);
     void decide(TimePoint now);
     void warn_if_stuck(Duration since_first_dial);
 
