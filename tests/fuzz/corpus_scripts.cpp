@@ -156,6 +156,7 @@ Bytes application() {
 Bytes handing_over() {
     return ScriptWriter()
         .cluster_of(3)
+        .step(ScriptStep::refused, {0})  // the node's request for a member list
         .step(ScriptStep::leave, {100})
         .step(ScriptStep::dialed, {0})
         .step(ScriptStep::stream_ack, {0})
@@ -171,6 +172,14 @@ Bytes handing_over() {
 
 // The shutdown ends the join of the seeds, after gossip has brought a member.
 Bytes shutdown_during_join() { return ScriptWriter().step(ScriptStep::oversleep, {0}).claim(alive, 1); }
+
+// The process stalls between two slices of a merge, for longer than the stream's timeout.
+Bytes stall_during_merge() {
+    return ScriptWriter()
+        .step(ScriptStep::accept, {5})
+        .push_pull(0, {alive})
+        .step(ScriptStep::oversleep, {110});
+}
 
 Bytes relaying() {
     return ScriptWriter(frame_bits::label)
@@ -264,6 +273,7 @@ std::vector<std::pair<std::string, Bytes>> endpoint_scripts() {
         {"accusations", accusations()},
         {"application", application()},
         {"handing_over", handing_over()},
+        {"stall_during_merge", stall_during_merge()},
         {"shutdown_during_join", shutdown_during_join()},
         {"relaying", relaying()},
         {"member_table_full", table_full()},
