@@ -55,6 +55,24 @@ TEST_CASE("a snapshot lists entries by key or prefix, and never changes", "[tabl
     CHECK(all.nodes[0].table("another").snapshot().size() == 0);
 }
 
+TEST_CASE("neither a watcher nor a time to live waits for the next round of news", "[tables]") {
+    Holders all(2);
+    all.open_all();
+    Table table = all.table(0);
+    std::size_t changes = 0;
+    TableWatch watch;
+    const bool is_watched = GENERATE(false, true);
+    if (is_watched) watch = table.watch([&](const TableChange&) { ++changes; });
+    all.network.run_for(10s);
+    REQUIRE(table.set("first", "begins a round"));
+    all.network.run_for(5ms);
+    REQUIRE(table.set_with_ttl("second", "v", 2ms));
+    all.network.run_for(100us);
+    CHECK(changes == (is_watched ? 2 : 0));
+    all.network.run_for(2ms);
+    CHECK(table.snapshot().size() == 1);
+}
+
 TEST_CASE("a watch reports existing entries, then changes, until it ends", "[tables]") {
     Holders all(1);
     Table table = all.table(0);

@@ -27,7 +27,10 @@ struct Pair {
         config.log = [this](const LogRecord& record) { warnings.push_back(render(record)); };
         config.on_event = [this](const EventRecord& record) {
             CHECK(record.sequence == ++events);
-            if (std::holds_alternative<NodeLeft>(record.event)) seen.emplace_back("left");
+            if (std::holds_alternative<NodeLeft>(record.event)) {
+                seen.emplace_back("left");
+                on_left();
+            }
             const auto* message = std::get_if<UserMessage>(&record.event);
             if (message == nullptr) return;
             seen.emplace_back(as_text(message->payload));
@@ -75,6 +78,7 @@ struct Pair {
     const std::shared_ptr<HandClock> clock = std::make_shared<HandClock>();
     const std::shared_ptr<Switchboard> board = std::make_shared<Switchboard>();
     Duration work = 30ms;
+    std::function<void()> on_left = [] {};
     std::uint64_t events = 0;
     Texts seen;
     Texts warnings;
@@ -154,8 +158,15 @@ TEST_CASE("a shutdown counts the waiting messages as dropped, and reports none o
 
 // The node "slow" leaves while messages of 30 ms each wait.
 struct Leaver : Pair {
-    Leaver(int messages, Duration timeout) {
+    Leaver(int messages, Duration timeout, bool has_served_a_request = false) {
         start(server.create(slow_config()));
+        if (has_served_a_request) {
+            slow->on_request("t", [](const TopicRequest& request) { REQUIRE(request.reply("")); });
+            bool is_answered = false;
+            other->start_request("slow", "t", "", 1h, SendMode::automatic,
+                                 [&](std::error_code error, const Bytes&) { is_answered = !error; });
+            run_until([&] { return is_answered; });
+        }
         send_messages(messages);
         run_until_seen(2);
         called = clock->now();
@@ -186,13 +197,29 @@ struct Leaver : Pair {
 };
 
 TEST_CASE("a leave is announced first, and returns as soon as the waiting messages are handled") {
-    Leaver node(100, 10s);
+    Leaver node(100, 10s, /*has_served_a_request=*/GENERATE(false, true));
     node.run_until([&] { return node.other->member_count() == 1; });
     CHECK(node.clock->now() - node.called < 500ms);
     node.run_until_left();
     CHECK_FALSE(*node.outcome);
     CHECK(node.handled == 100);
     CHECK(node.taken < 3'100ms);
+}
+
+TEST_CASE("a leave does not wait for a backlog that ends just as the leave has been announced") {
+    Leaver node(GENERATE(range(3, 20)), 10s);
+    node.run_until_left();
+    CHECK(node.taken < 1s);
+}
+
+TEST_CASE("a leave succeeds if a shutdown comes between its announcement and its wait for messages") {
+    Leaver node(1'000, 1min);
+    node.run_until([&] { return node.other->member_count() == 1; });
+    // The announcement ends in the step in which the last other member is gone.
+    node.on_left = [&] { node.slow->shutdown(); };
+    node.send_leave();
+    node.run_until_left();
+    CHECK_FALSE(*node.outcome);
 }
 
 TEST_CASE("a leave waits for waiting messages for half of its timeout, or for tcp_timeout without one") {

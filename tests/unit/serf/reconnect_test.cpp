@@ -136,10 +136,17 @@ TEST_CASE("a stranger at a failed seed's address gets a warning, unless a check 
     };
     config.node.seed_rejoin_interval = 0s;
     bool warns = true;
+    Config replacement = named("replacement");
+    replacement.node.advertise = address;
     SECTION("the seed is an IP address") { config.node.seeds = {address.to_string()}; }
     SECTION("the seed is a host name") { config.node.seeds = {"seed"}; }
     SECTION("the address is no seed's") {
         config.node.seeds = {"other"};
+        warns = false;
+    }
+    SECTION("the stranger has another label, so no join would help") {
+        config.node.seeds = {address.to_string()};
+        replacement.node.label = "other";
         warns = false;
     }
     SECTION("the seeds are checked") {
@@ -151,11 +158,12 @@ TEST_CASE("a stranger at a failed seed's address gets a warning, unless a check 
     network.run_for(30s);
     seed.serf.shutdown();
     network.run_for(2min);
-    seed = create_at(network, "replacement", address);
+    seed = create(network, replacement);
     network.run_for(10min);
     const bool is_checked = config.node.seed_rejoin_interval > 0s;
     CHECK((status_of(guest, "replacement") == MemberStatus::alive) == is_checked);
     CHECK((warnings.find("'memberlist-agent join 10.0.0.9:7946'") != warnings.npos) == warns);
+    CHECK((warnings.find("not joining") != warnings.npos) == warns);
 }
 
 }  // namespace memberlist::serf::reconnect_test

@@ -73,7 +73,7 @@ TEST_CASE("a shared list has each member once, in order, however many pieces it 
     CHECK(sharing.list()->size() == 129);
 }
 
-TEST_CASE("a member that changes while another thread decodes it is not shared in its old state") {
+TEST_CASE("a shared list is current, although other threads share and change the members all the time") {
     constexpr std::size_t members = 200;
     Mutex mutex;
     MemberTable table;
@@ -102,6 +102,33 @@ TEST_CASE("a member that changes while another thread decodes it is not shared i
     is_over = true;
     reader.join();
     CHECK(outdated == 0);
+}
+
+TEST_CASE("a member that changes while another thread decodes it is not kept in its old state") {
+    Tags many;  // so that decoding takes long
+    for (int i = 0; i < 200; ++i) many[std::to_string(i)];
+    for (bool has_met_decoding = false; !has_met_decoding;) {
+        Mutex mutex;
+        MemberTable table;
+        MemberSharing sharing(mutex, table);
+        const MemberRecord& first = table.add(numbered(0));
+        sharing.list();
+        const long owners = first.decoded.use_count();
+        for (std::size_t i = 1; i < 64; ++i)
+            table.add(
+                {.name = numbered(i).name, .address = {}, .metadata = encode_tags(many), .versions = {}});
+        MemberRecord& second = *table.find(numbered(1).name);
+        std::thread reader([&] { sharing.list(); });
+        // The reader shares the first member when it takes its copies of the others.
+        for (bool is_changed = false; !is_changed; std::this_thread::yield()) {
+            const std::lock_guard lock(mutex);
+            has_met_decoding = second.decoded == nullptr;
+            is_changed = !has_met_decoding || first.decoded.use_count() > owners;
+            if (is_changed) table.describe(second, numbered(1, 7));
+        }
+        reader.join();
+        REQUIRE(sharing.list()->at(1)->tag("version") == "7");
+    }
 }
 
 TEST_CASE("the local member has this node's tags and status, also after it has stopped") {
