@@ -281,7 +281,14 @@ TEST_CASE("a client of the RPC sends a query without a handler, but follows noth
           "[tools][loopback]") {
     const Agent agent;
     serf::RpcClient client = agent.client();
-    CHECK(client.query("q", {}, {.wants_acks = true, .timeout = std::chrono::milliseconds(50)}, nullptr));
+    std::atomic<bool> has_succeeded{false};
+    std::jthread asking(
+        [&] { has_succeeded = client.query("q", {}, {.wants_acks = true}, nullptr).has_value(); });
+    CHECK(eventually([&] {
+        agent.clock->time = agent.clock->now() + std::chrono::seconds(1);
+        return has_succeeded.load();
+    }));
+    asking.join();
     CHECK(client.follow_events("*", nullptr).error().code == Errc::invalid_argument);
     CHECK(client.follow_log(LogLevel::info, nullptr).error().code == Errc::invalid_argument);
 }
