@@ -53,7 +53,7 @@ MUTANTS = [
     ("packets in plaintext although there is a key", "src/frame/packet_writer.cpp",
      "    if (!is_encrypting()) {\n        if (with_crc)", "    if (!is_encrypting() || messages.size() > 2) {\n        if (with_crc)"),
     ("streams whose deadline does not close them", "src/endpoint/streams/driver.cpp",
-     "        abort(*id, out);\n    }\n    state_blocks_", "    }\n    state_blocks_"),
+     "        abort(*id, out);\n    }\n    // Only now", "    }\n    // Only now"),
     ("a partition that nobody tries to heal", "src/core/sync/reconnector.cpp",
      "open_checks_.empty()) take_turn", "!open_checks_.empty()) take_turn"),
     ("the dead are never forgotten", "src/core/probing/prober.cpp",
