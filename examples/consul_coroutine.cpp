@@ -15,14 +15,13 @@ namespace serf = memberlist::serf;
 using namespace std::chrono_literals;
 using memberlist::Executor;
 using memberlist::Memberlist;
-using memberlist::no_timeout;
 
 // --- polling ---
 // Returns false if Consul has not answered within a minute.
 asio::awaitable<bool> wait_for_consul(const serf::ConsulRegistration& web, const serf::ConsulWatch& db) {
     asio::steady_timer timer(co_await asio::this_coro::executor);
     for (int tries = 0; tries < 600; ++tries) {
-        if (web.wait_until_synced(no_timeout) && db.wait_until_known(no_timeout)) co_return true;
+        if (web.wait_until_synced(0s) && db.wait_until_known(0s)) co_return true;
         timer.expires_after(100ms);
         co_await timer.async_wait(asio::use_awaitable);
     }

@@ -75,7 +75,7 @@ struct Entropy {
 // when shutdown() has returned. Not called for IP literals. With your own resolver, the node looks
 // up no SRV records: it passes the name of a service, such as "_gossip._tcp.example.com", to the
 // resolver unchanged, and all addresses that come back get the port of the seed. Must not throw.
-// Go: net.Resolver, which cannot be replaced.
+// Go: net.DefaultResolver, which the whole process shares.
 using HostResolver = std::function<Result<std::vector<IpAddress>>(const std::string& host)>;
 
 // Reads a compression that is not built in, such as the Snappy of Grafana's fork of memberlist.

@@ -39,7 +39,8 @@ private:
     unsigned mapped_bits_;  // prefix length in the 16-byte form
 };
 
-// Whether any of `networks` contains `ip`; false if the list is empty. Go: Config.IPAllowed.
+// Whether any of `networks` contains `ip`; false if the list is empty. Go's Config.IPAllowed
+// differs in that it allows every address if its list is empty.
 MEMBERLIST_API bool any_contains(std::span<const IpNetwork> networks, const IpAddress& ip);
 
 }  // namespace memberlist

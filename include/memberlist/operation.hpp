@@ -36,7 +36,7 @@ struct JoinFailure {
 struct SeedOutcome {
     std::string seed;                   ///< The seed as given.
     std::vector<SocketAddress> tried;   ///< Dialed addresses, in the order of the DNS answer.
-    std::vector<SocketAddress> joined;  ///< Addresses whose node now lists us as a member.
+    std::vector<SocketAddress> joined;  ///< Addresses that count as joined; see JoinSummary.
     std::vector<JoinFailure> failures;  ///< All other addresses, including those not dialed.
 };
 
@@ -57,12 +57,16 @@ struct SeedFailure {
 // The result of a join, seed by seed. An address that several seeds lead to is dialed once and
 // listed under each of them.
 //
-// An address counts as joined only if the node there lists us as a member afterwards. Go's Join
-// counts any node that answers. But a Go node sends its answer first, and only then compares
-// versions and asks its merge delegate, so its answer does not show whether we were refused. We
-// therefore request the peer's table once more, unless its first answer already lists us as alive.
-// A join thus takes two exchanges where Go needs one. After a restart under the same name it takes
-// three, because the peer must first learn that we are back.
+// A join checks that the peer lists us as a member afterwards. Go's Join counts any node that
+// answers. But a Go node sends its answer first, and only then compares versions and asks its merge
+// delegate, so its answer does not show whether we were refused. We therefore request the peer's
+// table once more, unless its first answer already lists us as alive. A join thus takes two
+// exchanges where Go needs one. After a restart under the same name it takes three, because the
+// peer must first learn that we are back.
+//
+// A load balancer may lead that check to another node, so the check can stay undecided. An address
+// that has answered then counts as joined, as in Go, although its node may have refused us. In
+// place of a load balancer, use a DNS name that resolves to the members' own addresses.
 struct JoinSummary {
     std::size_t joined = 0;          ///< Number of distinct addresses joined.
     std::vector<SeedOutcome> seeds;  ///< One entry for each seed, in the order given.

@@ -27,7 +27,7 @@ using TimePoint = LogicalClock::time_point;
 
 // Pass this as a timeout for no limit beyond those that the operation always has. There are two
 // exceptions: Memberlist::request() and request_owner() refuse it, and the waiting functions of
-// serf/consul_services.hpp and serf/consul_watch.hpp take it to mean "do not wait".
+// serf/consul_services.hpp and serf/consul_watch.hpp take it for `0s`, and do not wait.
 inline constexpr Duration no_timeout{};
 
 }  // namespace memberlist

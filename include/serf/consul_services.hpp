@@ -127,12 +127,12 @@ public:
     }
     /// Waits until Consul lists all services, and has what set_health() and update() were given
     /// before this call, or a later value. Use it before you stop serving. `Duration::max()` means
-    /// no limit, and `no_timeout` that it does not wait. Thread-safe. Errors:
+    /// no limit, and `0s` that it does not wait. Thread-safe. Errors:
     /// - `timed_out`: the detail says what is in the way. The registration goes on trying.
     ///
     /// Waiting stops a node that runs on the calling thread, so the other members may declare it
     /// failed; there is no `would_deadlock`. In a node's callback, or in a coroutine on the node's
-    /// context, poll with `no_timeout` (docs/guide/serf.md).
+    /// context, poll with `0s` (docs/guide/serf.md).
     virtual Result<void> wait_until_synced([[maybe_unused]] Duration timeout) const { return status(); }
     /// Gives the service with this name and port new tags, metadata, weights and address. It stays
     /// listed, and keeps its health and `health_ttl`. It does not block: the last value is written

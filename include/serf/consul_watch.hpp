@@ -71,13 +71,13 @@ public:
     virtual Result<ConsulInstances> instances() const = 0;
     /// Waits for the first list that a leader confirms. Without a leader, it also returns a
     /// server's copy that is not empty, if Consul's `discovery_max_stale` allows that; the list's
-    /// `status` then fails. `Duration::max()` means no limit, and `no_timeout` that it does not
-    /// wait. Errors:
+    /// `status` then fails. `Duration::max()` means no limit, and `0s` that it does not wait.
+    /// Errors:
     /// - `timed_out`: the detail says what is in the way. The watch goes on trying.
     ///
     /// Waiting stops a node that runs on the calling thread, so the other members may declare it
     /// failed; there is no `would_deadlock`. In a node's callback, or in a coroutine on the node's
-    /// context, poll with `no_timeout` (docs/guide/serf.md).
+    /// context, poll with `0s` (docs/guide/serf.md).
     virtual Result<ConsulInstances> wait_until_known(Duration timeout) const = 0;
 };
 

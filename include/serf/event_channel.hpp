@@ -7,8 +7,9 @@
 //   while (const auto record = events.next()) handle(node, record->event);
 //
 // The node never waits for the reader. When the queue is full, the node drops the oldest event, and
-// its log warns at most once a minute. Go's node waits instead, which here would stop a program
-// that reads on the node's thread. After a gap in the sequence numbers, read the members again.
+// its log warns at most once a minute. Without a snapshot, Go's node waits instead, which here
+// would stop a program that reads on the node's thread. After a gap in the sequence numbers, read
+// the members again.
 //
 // The channel ends when its node has stopped and has written its files. Queued events stay readable
 // after that. serf/asio.hpp has async_next().

@@ -9,7 +9,7 @@ namespace memberlist::consul {
 
 namespace {
 
-// Go writes an empty list or map as null.
+// Go writes a nil list or map as null.
 bool holds_texts(const Json& value, Json::value_t type) {
     return value.is_null() ||
            (value.type() == type &&
