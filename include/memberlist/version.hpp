@@ -7,7 +7,7 @@
 #pragma once
 
 #define MEMBERLIST_VERSION_MAJOR 0  ///< Rises with milestones.
-#define MEMBERLIST_VERSION_MINOR 8  ///< Rises with additions and deprecations.
+#define MEMBERLIST_VERSION_MINOR 9  ///< Rises with additions and deprecations.
 #define MEMBERLIST_VERSION_PATCH 0  ///< Rises with releases that have only fixes.
 
 // Turns a number into a string literal.

@@ -29,6 +29,8 @@ expect(0.7 TRUE)
 expect(0.7.0 TRUE)
 expect(0.8 TRUE)
 expect(0.8.0 TRUE)
+expect(0.9 TRUE)
+expect(0.9.0 TRUE)
 
 include(${VERSION_FILE})
 string(REGEX MATCH "^([0-9]+)\\.([0-9]+)" _ ${PACKAGE_VERSION})
