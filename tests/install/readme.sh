@@ -23,7 +23,7 @@ block() {
         /^## / { here = /Join your Go cluster/ }
         here && /^```/ { inside = !inside; wanted = inside && $0 == "```" language && ++found == number; next }
         wanted' "$source/README.md" |
-        sed -e "s#build/package#'$tree'#g" -e "s#\$HOME/memberlist-install#$work/memberlist#g"
+        sed -e "s#build/library#'$tree'#g" -e "s#\$HOME/memberlist-install#$work/memberlist#g"
 }
 setting() { sed -n "s/^$1:[A-Z]*=//p" "$build/CMakeCache.txt"; }
 
