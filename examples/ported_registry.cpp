@@ -160,19 +160,21 @@ int main(int argc, char** argv) try {
         return 2;
     }
     const SocketAddress address = SocketAddress::parse(argv[2]).value();  // throws on an error
-    const auto registry = std::make_shared<Registry>(argv[1]);
 
+    // --- starting ---
+    const auto registry = std::make_shared<Registry>(argv[1]);
     Config config = Config::production(Config::lan());  // DefaultLANConfig
     config.name = argv[1];
     config.bind_host = address.ip.to_string();
     config.bind_port = address.port;
     config.delegate = registry;
     config.on_event = [registry](const Event& event) {
-        if (is_job(event)) return do_job();
+        if (is_job(event)) return do_job();  // slow work, without the registry's lock
         registry->on_event(event);
     };
 
     Memberlist node = Memberlist::create(config).value();
+    // --- end ---
     run_commands(node, *registry);
     node.leave(1min).value();
 } catch (const std::exception& error) {

@@ -12,8 +12,9 @@ struct OnlyProduction : memberlist::AdmissionPolicy {
     // Refuses a node that gossip announces.
     std::error_code on_alive(const memberlist::Node& peer) override {
         serf::Tags tags = serf::decode_tags(peer.meta);
-        if (tags["env"] != "production") return std::make_error_code(std::errc::permission_denied);
-        return {};
+        if (tags["env"] == "production") return {};
+        std::cerr << "refusing " << peer.address.to_string() << ": its tag env is not production\n";
+        return std::make_error_code(std::errc::permission_denied);
     }
 
     // Refuses a whole join if it would bring such a node.

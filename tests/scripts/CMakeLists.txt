@@ -6,6 +6,7 @@ memberlist_test(unit "tidy: code in the README and the guide is the code that is
 memberlist_test(unit "tidy: links lead to files that exist, and to every page" ${checks}/links)
 memberlist_test(unit "tidy: the check of links notices pages that nothing leads to" ${CMAKE_CURRENT_SOURCE_DIR}/links.sh)
 memberlist_test(unit "tidy: docs/errors.md explains each error" ${checks}/errors)
+memberlist_test(unit "tidy: a test uses each call that the tables for Go programmers name" ${checks}/calls)
 memberlist_test(unit "tidy: each finding of the doctor is documented, and tested with a live cluster" ${checks}/findings)
 memberlist_test(unit "tidy: docs/internals/benchmarks.md shows the figures beside it"
     ${PROJECT_SOURCE_DIR}/tests/bench/report/page.py --check)
