@@ -1,6 +1,7 @@
 """pages.py FOLDER
 
 Copies the project's Markdown pages into FOLDER for MkDocs, with the files that they link to. Source files become pages, too.
+Also copies the site's style sheet.
 """
 import os
 import pathlib
@@ -9,6 +10,8 @@ import shutil
 import sys
 
 LINK = re.compile(r"(?<=\]\()([^)#\s]+)")
+TABLE_ROW = re.compile(r"^\|.*", re.MULTILINE)
+CODE = re.compile(r"`[^`]*`")
 LANGUAGES = {".cpp": "cpp", ".hpp": "cpp", ".go": "go", ".py": "python", ".sh": "bash"}
 
 
@@ -33,13 +36,19 @@ def add_linked(page, link, folder):
     return link + ".md"
 
 
+def unescape_bars(row: re.Match[str]) -> str:
+    """GitHub needs a backslash before a bar in a table's code. MkDocs needs none, and would show it."""
+    return CODE.sub(lambda code: code[0].replace("\\|", "|"), row[0])
+
+
 def main():
     folder = pathlib.Path(sys.argv[1])
     shutil.rmtree(folder, ignore_errors=True)
     for page in find_pages():
         text = LINK.sub(lambda link: add_linked(page, link[0], folder), page.read_text())
         (folder / page).parent.mkdir(parents=True, exist_ok=True)
-        (folder / page).write_text(text)
+        (folder / page).write_text(TABLE_ROW.sub(unescape_bars, text))
+    shutil.copy(pathlib.Path(__file__).with_name("site.css"), folder)
 
 
 main()
