@@ -19,6 +19,7 @@ MAIN_LINES = (
     ("flooded with messages of 200 bytes: share received", "plain/received"),
     ("100 nodes: until all know of a join", "join"),
     ("100 nodes: until all know of a leave", "leave"),
+    ("100 nodes: until all know of a crash", "failed"),
     ("100 nodes: bytes sent per node and second while members change", "bytes"),
 )
 OTHER_LINES = (
@@ -28,11 +29,13 @@ OTHER_LINES = (
     ("flood with 1,000 members: share received", "1,000 members/received"),
     ("flood with 1,000 members: CPU time per message", "1,000 members/cpu"),
     ("from the program's start until it has joined, median of 31 starts", "start"),
-    ("2,000 nodes: memory (PSS) of all at the end", "many/memory"),
-    ("2,000 nodes: members that each lists, as a rounded average", "many/listed"),
-    ("2,000 nodes: nodes that list all others at the end", "many/informed"),
-    ("2,000 nodes: false suspicions during the run", "many/suspicions"),
     ("100,000 changing members: longest step", "step"),
+)
+MANY_LINES = (
+    ("members that each node lists at the end, as a rounded average", "many/listed"),
+    ("nodes that lack no member at the end", "many/informed"),
+    ("false suspicions of all nodes together", "many/suspicions"),
+    ("memory (PSS) of all nodes at the end", "many/memory"),
 )
 SUMMARY = """\
 `scripts/bench --live` runs real processes on loopback, with LAN settings. These are medians; CPU time includes the kernel's. foca and
@@ -46,15 +49,18 @@ A mixed cluster is half Go:
 
 {table}
 
-The times for 100 nodes are medians of four changes, and the bytes are from one run. [Crashes](internals/benchmarks.md#detection-time) have their own
-table. C++ nodes send up to four bytes more per ping and ack, because their numbers are unguessable. Go's count from 1, and become as long
-after 18 hours.
+The times for 100 nodes are medians of four changes, and the bytes are from one run. C++ nodes send up to four bytes more per ping and
+ack, because their numbers are unguessable. Go's count from 1, and become as long after 18 hours.
 """
 PAYLOADS = """\
-`scripts/bench --live --only payloads` measures the CPU time of one operation, at both ends and with the kernel's. The columns after the two
-times are ratios to the peer, so **above 1, the peer is faster**.
+`scripts/bench --live --only payloads` measures the CPU time of one operation, at both ends and with the kernel's. **Above a ratio of 1, the
+peer is faster.**
 
 {table}
+
+Other programs take these multiples of the peer's time:
+
+{others}
 
 Each end is a process on one core, with the default allocator. The nodes use `own_cluster()` with AES-256, without periodic push/pulls. One
 blocking caller sends records of orders over loopback, and compares each reply with its request. `net/rpc` uses one TLS connection, and does
@@ -76,14 +82,12 @@ ten sizes, evenly spaced on a logarithmic scale, to each of the other nine. The 
 """
 TIMEOUTS = """\
 
-Requests have a timeout of 1 s, except with `net/rpc` and the TCP echo, which have none. The time of a request that times out is charged to
-the successful ones. {timeouts}
+Requests have a timeout of 1 s, except with `net/rpc` and the TCP echo, which have none.{timeouts}
 """
 BUFFERS = """\
 
-{scope}, the script clamps the buffers of each node's UDP sockets
-(`SO_RCVBUF` and `SO_SNDBUF`) to the {size:,} bytes that a stock Linux kernel allows. It does so once the node has started, treats all
-programs alike, and changes no setting of the host.{others}
+Once a node of any program has started, the script clamps the buffers of its UDP sockets to the {size:,} bytes that a stock Linux kernel
+allows.{others}
 """
 GUEST = """\
 ## A guest among 5,000 Serf members
@@ -167,12 +171,19 @@ PAYLOAD_LINES = {
 }
 MEMORY = """\
 
-The 2,000 agents start at once, each joins one of eight seeds, and the run ends after {seconds}. They overload the machine, so they run at a
-lower priority than the seeds (`nice 19`).
-
 [Performance](../performance.md#memory) gives the resident memory of one process. These two measures are lower: the proportional set size
 (PSS) divides shared program code among the processes, and private memory leaves it out. The last row is a single run, with 64 bytes of
 metadata and no compression. These rows compare `memberlist-agent` with the bare Go node.
+
+{table}
+"""
+MANY = """\
+
+### 2,000 nodes on an overloaded machine
+
+The agents start at once, each joins one of eight seeds, and the run ends after {seconds}. They need more CPU time than the machine has, so they
+run at a lower priority than the seeds (`nice 19`). Go is not measured at this size. [Large clusters](#large-clusters) shows how soon nodes
+agree without such an overload.
 
 {table}
 """
@@ -334,10 +345,8 @@ def buffers(results: dict) -> str:
     if not clamped:
         return ""
     size = results[clamped[0]]["socket_bytes"]
-    if len(clamped) == len(results):
-        return BUFFERS.format(size=size, scope="In each measurement", others="")
-    parts = ", ".join(f"`{name}`" for name in clamped)
-    return BUFFERS.format(size=size, scope=f"For the benchmarks {parts}", others=" The other figures are measured with the host's limits.")
+    others = " Figures without `socket_bytes` in `benchmarks-live.json` are measured with the host's limits."
+    return BUFFERS.format(size=size, others=others if len(clamped) < len(results) else "")
 
 
 def turns_table(ours: dict, peer: dict, labels: dict[str, str]) -> str:
@@ -368,17 +377,25 @@ def payloads_by_column(results: dict) -> dict[str, dict]:
     return columns
 
 
+def ratio_to_peer(column: dict, work: str) -> str:
+    return f"{column[work]['ratio']['median']:.2f}" if work in column else ""
+
+
 def payloads_section(columns: dict[str, dict]) -> str:
     peer = columns.pop("Go")
-    lines = [f"| Work | Peer | Peer's time | C++ time | {' | '.join(columns)} |", "|---|---|" + "---:|" * (2 + len(columns))]
+    ours = columns["C++"]
+    others = {name: column for name, column in columns.items() if name != "C++"}
+    lines = ["| Work | Peer | C++ time | Peer's time | C++ / peer |", "|---|---|---:|---:|---:|"]
+    other_lines = [f"| Work | {' | '.join(others)} |", "|---|" + "---:|" * len(others)]
     for work, labels in PAYLOAD_LINES.items():
         if work not in peer:
             continue
-        cells = [*labels, shown(peer, f"{work}/cpu"), shown(columns["C++"], f"{work}/cpu")]
-        cells += [f"{column[work]['ratio']['median']:.2f}" if work in column else "" for column in columns.values()]
+        cells = [*labels, shown(ours, f"{work}/cpu"), shown(peer, f"{work}/cpu"), ratio_to_peer(ours, work)]
         lines.append(f"| {' | '.join(cells)} |")
+        if any(multiples := [ratio_to_peer(column, work) for column in others.values()]):
+            other_lines.append(f"| {labels[0]} | {' | '.join(multiples)} |")
     any_work = next(iter(peer.values()))
-    text = PAYLOADS.format(table="\n".join(lines), rounds=any_work["cpu"]["count"])
+    text = PAYLOADS.format(table="\n".join(lines), others="\n".join(other_lines), rounds=any_work["cpu"]["count"])
     if any(work.endswith("async") for work in peer):
         text += ASYNC
     if "service" in peer:
@@ -386,15 +403,16 @@ def payloads_section(columns: dict[str, dict]) -> str:
     if "timeouts" in any_work:
         timeouts = [f"{run['timeouts']:,} of {run['calls']:,} ({name}, {work})"
                     for name, column in columns.items() for work, run in column.items() if run["timeouts"]]
-        remark = f"The figures include these timeouts: {'; '.join(timeouts)}." if timeouts else "No request timed out in these runs."
-        text += TIMEOUTS.format(timeouts=remark)
+        remark = f" The time of these requests, which timed out, is charged to the successful ones: {'; '.join(timeouts)}."
+        text += TIMEOUTS.format(timeouts=remark if timeouts else "")
     return text
 
 
 def reference(results: dict) -> str:
     columns = by_column(results)
     text = f"## Running nodes\n\n{table(columns, OTHER_LINES)}\n"
-    text += MEMORY.format(seconds=shown(columns["C++"], "many/seconds"), table=table(columns, MEMORY_LINES))
+    text += MEMORY.format(table=table(columns, MEMORY_LINES))
+    text += MANY.format(seconds=shown(columns["C++"], "many/seconds"), table=table(columns, MANY_LINES))
     if "requests" in results:
         timeout = columns["C++"].get("timeout", 5)  # figures that name none were measured with 5 s
         text += REQUESTS.format(reuse=columns["C++"]["tcp_tw_reuse"], timeout=timeout, rates=requests_table(columns, REQUEST_RATES))
