@@ -130,6 +130,11 @@ TEST_CASE_METHOD(Pair, "a node joins its seeds, lists the members, and leaves") 
     CHECK(alice_notes("leave carol"));
 }
 
+TEST_CASE_METHOD(Pair, "the list of members shows a suspicion") {
+    bob.shutdown();
+    CHECK(network.run_until([&] { return alice.members().back().state == NodeState::suspect; }, 1min));
+}
+
 TEST_CASE_METHOD(Pair, "new metadata and a second node of the same name are events") {
     REQUIRE(bob.set_metadata(to_bytes("db"), 10s));
     CHECK(alice_notes("update db"));
