@@ -29,13 +29,11 @@ often a node declared a running member dead, as it must in a partition. A figure
 ### Limits of these runs
 
 - **No simulated cluster has more than 10,000 nodes.** The simulator holds the member list of every node, so its memory grows with the square
-  of their number. The largest run starts only if 17 GB are free; `--run NAME --nodes N` makes a single run of another size.
-  `--lean` saves memory: it turns compression off, and lets each node keep at most 512 queued broadcasts and 128 lost members.
+  of their number. The largest run needs 17 GB.
 - **Larger clusters recover more slowly when every node has news about all others,** as after a partition or when all start at once. With
   several thousand nodes, allow a minute or two.
-- **A member that keeps accusing all others can cause a few false deaths,** so the run `accuser` allows some. With 300 nodes, a refutation
-  misses a node with a chance of e^-12, so 3.3 of the 540,000 suspicions are expected to go unrefuted. Go nodes repeat such accusations, which
-  makes false deaths more likely.
+- **A member that keeps accusing all others can cause a few false deaths,** so the run `accuser` allows some. Go nodes repeat such
+  accusations, which makes false deaths more likely.
 """
 
 
