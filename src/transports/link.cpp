@@ -207,6 +207,12 @@ void Link::keep_session(const Tls& tls, const SocketAddress& server) const {
         TlsContexts::of(tls).keep_session(secure_->connection(), server, std::chrono::steady_clock::now());
 }
 
+bool Link::is_connected() const {
+    std::error_code error;
+    socket_.remote_endpoint(error);
+    return !error;
+}
+
 SocketAddress Link::own_address() const {
     std::error_code ignored;
     return address_of(socket_.local_endpoint(ignored));

@@ -67,6 +67,8 @@ public:
     // After drain(): lets later connections to `server` resume this one's TLS session.
     void keep_session(const Tls& tls, const SocketAddress& server) const;
 
+    // Whether TCP has connected; the TLS handshake may still be under way.
+    bool is_connected() const;
     bool has_tls() const { return secure_ != nullptr; }
     SocketAddress own_address() const;
 

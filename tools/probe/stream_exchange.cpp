@@ -3,6 +3,7 @@
 #include <asio/co_spawn.hpp>
 
 #include "memberlist/text.hpp"
+#include "probe/repeated_dial.hpp"
 
 namespace memberlist::tools {
 
@@ -55,11 +56,10 @@ asio::awaitable<std::error_code> StreamExchange::connect(std::vector<SocketAddre
     };
     std::error_code first;
     for (const SocketAddress& address : addresses) {
-        link_ = std::make_shared<transports::Link>(io_.get_executor());
         // Each address but the last gets a third of the remaining time, so that a silent address
         // leaves time for the others.
-        link_->expire_after(&address == &addresses.back() ? left() : left() / 3);
-        const std::error_code error = co_await link_->dial_stream(address, route_);
+        const Duration share = &address == &addresses.back() ? left() : left() / 3;
+        const std::error_code error = co_await dial(address, share);
         if (!error) {
             link_->expire_after(left());
             co_return error;
@@ -67,6 +67,17 @@ asio::awaitable<std::error_code> StreamExchange::connect(std::vector<SocketAddre
         if (!first) first = error;
     }
     co_return first;
+}
+
+asio::awaitable<std::error_code> StreamExchange::dial(SocketAddress address, Duration timeout) {
+    if (repeats_dials_) {
+        const Dialed dialed = co_await dial_repeatedly(address, route_, timeout);
+        link_ = dialed.link;
+        co_return dialed.error;
+    }
+    link_ = std::make_shared<transports::Link>(io_.get_executor());
+    link_->expire_after(timeout);
+    co_return co_await link_->dial_stream(address, route_);
 }
 
 asio::awaitable<Error> StreamExchange::converse() {

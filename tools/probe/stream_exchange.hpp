@@ -41,6 +41,8 @@ public:
     StreamExchange(asio::io_context& io, const frame::FrameConfig& config, Handlers handlers,
                    transports::Route route = {});
 
+    // Makes start() use dial_repeatedly(), for a caller to which silence is evidence.
+    void repeat_dials() { repeats_dials_ = true; }
     // Tries the addresses of the node in turn until one accepts the connection. Call it once.
     // Exactly one of `on_answer`, `on_failure` and `on_timeout` is then called, once.
     void start(std::vector<SocketAddress> addresses, Duration timeout);
@@ -49,11 +51,13 @@ private:
     static asio::awaitable<void> run(std::shared_ptr<StreamExchange> self,
                                      std::vector<SocketAddress> addresses, Duration timeout);
     asio::awaitable<std::error_code> connect(std::vector<SocketAddress> addresses, Duration timeout);
+    asio::awaitable<std::error_code> dial(SocketAddress address, Duration timeout);
     asio::awaitable<Error> converse();
     Result<bool> take(BytesView bytes);
 
     asio::io_context& io_;
     const transports::Route route_;
+    bool repeats_dials_ = false;
     std::shared_ptr<transports::Link> link_;
     Handlers handlers_;
     Nonces nonces_;

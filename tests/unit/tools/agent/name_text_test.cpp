@@ -60,7 +60,7 @@ Texts field_of(const Json& rows, const char* field) {
     return values;
 }
 
-const Texts names{"a", "hex:61fe", "hex:61ff"};
+const Texts shown_names{"a", "hex:61fe", "hex:61ff"};
 const Texts bytes_of_odd_names{"", "61fe", "61ff"};
 
 }  // namespace
@@ -80,12 +80,12 @@ TEST_CASE("members whose names are not UTF-8 differ in every answer of an agent 
     CHECK(field_of(cluster.call("members").at("members"), "name_bytes") == bytes_of_odd_names);
     CHECK(cluster.call("members", {{"name", name_text("a\xff")}}).at("members").size() == 1);
     const Json replies = cluster.call("query", {{"name", "load"}});
-    CHECK(texts_of(replies.at("acks")) == names);
+    CHECK(texts_of(replies.at("acks")) == shown_names);
     CHECK(field_of(replies.at("answers"), "from_bytes") == bytes_of_odd_names);
-    CHECK(field_of(cluster.call("reachability").at("reachability"), "from") == names);
+    CHECK(field_of(cluster.call("reachability").at("reachability"), "from") == shown_names);
 
     const Json key{{"key", to_base64(Bytes(16, 2))}, {"partial", true}};
-    CHECK(texts_of(cluster.call("keys install", key).at("confirmed")) == names);
+    CHECK(texts_of(cluster.call("keys install", key).at("confirmed")) == shown_names);
     for (const std::size_t agent : {1U, 2U}) cluster.agents[agent].shutdown();
     CHECK(texts_of(cluster.call("keys").at("missing")) == Texts{"hex:61fe", "hex:61ff"});
 }
