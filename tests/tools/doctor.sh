@@ -324,6 +324,9 @@ check_packets() {
     ip -n "$network-b" link set eth0 mtu 900
     finds "large packets get lost" 2 "packet-size" "^Packets of 1400 bytes do not reach b" "${address[a]}"
     ip -n "$network-b" link set eth0 mtu 1500
+    in_host b iptables -w -A INPUT -p udp -s "${host_ip[desk]}" -m statistic --mode nth --every 3 --packet 0 -j DROP
+    finds "a member loses packets" 1 "loss" "get lost: [0-9]+ of [0-9]+ to b, and 0 of" "${address[a]}"
+    mend b
     kill -STOP "${pid[a]}"
     in_host a bash -c "$(declare -f flood); flood ${address[a]}"
     kill -CONT "${pid[a]}"

@@ -22,9 +22,10 @@ void ListFetcher::fetch(std::size_t count, FunctionRef<std::optional<SocketAddre
     constexpr std::size_t mebibyte = std::size_t{1} << 20;
     constexpr std::size_t wave_max = 256;
     int failed_retries_left = 2;
-    for (std::size_t next = 0, most = 4; next < count; most = std::min(4 * most, wave_max)) {
+    for (std::size_t next = 0; next < count; wave_size_ = std::min(4 * wave_size_, wave_max)) {
         std::vector<Question> wave;
-        for (; next < count && wave.size() < std::clamp<std::size_t>(8 * mebibyte / largest_bytes_, 1, most);
+        for (; next < count &&
+               wave.size() < std::clamp<std::size_t>(8 * mebibyte / largest_bytes_, 1, wave_size_);
              ++next) {
             if (const auto address = address_of(next)) wave.push_back({next, *address});
         }

@@ -40,6 +40,8 @@ private:
     const ObserveOptions& options_;
     frame::FrameConfig frame_ = options_.frame;
     std::size_t largest_bytes_ = 1;
+    // Grows across calls of fetch(), because each wave lasts as long as its slowest answer.
+    std::size_t wave_size_ = 4;
 };
 
 }  // namespace memberlist::tools

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "doctor/loss_diagnosis.hpp"
 #include "doctor/pace_diagnosis.hpp"
 
 namespace memberlist::tools {
@@ -23,20 +24,20 @@ bool is_missed_across_hosts(const Observations& seen, std::size_t index) {
             (runs_here && witness.is_on_other_host()) || (is_out_of_reach && witness.is_on_this_host());
         if (path.to != index || !crosses_hosts) continue;
         if (path.is_answered) return false;
-        is_missed |= !pace_explains_path(seen, path);
+        is_missed |= !is_inconclusive(seen, path);
     }
     return is_missed;
 }
 
 // Whether the member answers other members' pings. Absent if none has pinged it for us, or if the
-// answers may only have been late.
+// answers may only have been late or lost.
 std::optional<bool> answers_members(const Observations& seen, std::size_t member) {
     if (is_missed_across_hosts(seen, member)) return false;
     std::optional<bool> answers;
     for (const ObservedPath& path : seen.paths) {
         if (path.to != member) continue;
         if (path.is_answered) return true;
-        if (!pace_explains_path(seen, path)) answers = false;
+        if (!is_inconclusive(seen, path)) answers = false;
     }
     if (answers.has_value() || is_unsteady(seen.members[member])) return answers;
     // Members that consider this member dead are not asked to ping it. Use the pings that this
@@ -45,7 +46,7 @@ std::optional<bool> answers_members(const Observations& seen, std::size_t member
     for (const ObservedPath& path : seen.paths) {
         if (path.from != member) continue;
         if (path.is_answered) return std::nullopt;
-        if (seen.members[path.to].answers_packets && !pace_explains_path(seen, path)) answers = false;
+        if (seen.members[path.to].answers_packets && !is_inconclusive(seen, path)) answers = false;
     }
     return answers;
 }
@@ -64,6 +65,11 @@ bool shares_address_with_member(const Observations& seen, const ObservedMember& 
 }
 
 }  // namespace
+
+bool is_inconclusive(const Observations& seen, const ObservedPath& path) {
+    return pace_explains_path(seen, path) || loss_explains_silence(seen, seen.members[path.from]) ||
+           loss_explains_silence(seen, seen.members[path.to]);
+}
 
 Witnesses witnesses_of(const Observations& seen, std::size_t member) {
     Witnesses witnesses;

@@ -6,6 +6,9 @@
 
 namespace memberlist::tools {
 
+// Whether a slow member or lost packets could explain that a ping between two members has failed.
+bool is_inconclusive(const Observations& seen, const ObservedPath& path);
+
 // The members that we asked to ping a given member, by whether they got an answer.
 struct Witnesses {
     std::vector<std::string> answered;

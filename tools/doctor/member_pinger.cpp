@@ -65,35 +65,41 @@ MemberPinger::MemberPinger(asio::io_context& io, const Settings& settings, const
 }
 
 asio::awaitable<bool> MemberPinger::ping(std::string_view node, OnLate on_late) {
-    const std::uint32_t seq_no = ++last_seq_no_;
-    if (on_late) on_late_[seq_no] = std::move(on_late);
-    return ask(seq_no, encode_ping(seq_no, node), Answerer::member);
+    return ask({.message = [node](std::uint32_t seq_no) { return encode_ping(seq_no, node); },
+                .on_late = std::move(on_late)});
 }
 
-asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes) {
-    // The msgpack header of a string grows by two bytes once it is longer than 31 bytes.
-    constexpr std::size_t longer_head = 2;
-    const std::uint32_t seq_no = ++last_seq_no_;
-    const Bytes ping = encode_ping(seq_no, member_.name);
-    Bytes padded = ping;
-    append_padding(0, padded);
-    const auto packet = socket_ ? socket_->pack(padded) : Result<Bytes>(Errc::no_response);
-    if (packet && packet->size() + longer_head < packet_bytes) {
-        padded = ping;
-        append_padding(packet_bytes - packet->size() - longer_head, padded);
-    }
-    return ask(seq_no, std::move(padded), Answerer::member);
+asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes, std::uint32_t attempts) {
+    const auto message = [this, packet_bytes](std::uint32_t seq_no) {
+        // The msgpack header of a string grows by two bytes once it is longer than 31 bytes.
+        constexpr std::size_t longer_head = 2;
+        const Bytes ping = encode_ping(seq_no, member_.name);
+        Bytes padded = ping;
+        append_padding(0, padded);
+        const auto packet = socket_->pack(padded);
+        if (packet && packet->size() + longer_head < packet_bytes) {
+            padded = ping;
+            append_padding(packet_bytes - packet->size() - longer_head, padded);
+        }
+        return padded;
+    };
+    return ask({.message = message, .attempts = attempts});
 }
 
 asio::awaitable<bool> MemberPinger::reaches(const ObservedMember& target, OnLate on_late) {
-    const std::uint32_t seq_no = ++last_seq_no_;
-    if (on_late) on_late_[seq_no] = std::move(on_late);
-    return ask(seq_no, encode_indirect_ping(seq_no, target.address, target.name), Answerer::member_and_other);
+    return ask_to_ping(target.address, target.name, std::move(on_late));
+}
+
+asio::awaitable<bool> MemberPinger::ask_to_ping(const SocketAddress& target, std::string_view name,
+                                                OnLate on_late) {
+    const auto message = [target, name](std::uint32_t seq_no) {
+        return encode_indirect_ping(seq_no, target, name);
+    };
+    return ask({.message = message, .answerer = Answerer::member_and_other, .on_late = std::move(on_late)});
 }
 
 asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
-    const std::uint32_t seq_no = ++last_seq_no_;
-    const std::string name = "memberlist-doctor-" + std::to_string(seq_no);
+    const std::string name = "memberlist-doctor-" + std::to_string(++last_name_);
     bool has_pinged = false;
     expected_pings_[name] = [&](std::uint32_t expected) {
         has_pinged = true;
@@ -102,8 +108,8 @@ asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
         const auto packet = sender.socket_->pack(encode_ping(expected, sender.member_.name, answer_to));
         if (packet) sender.socket_->send(*packet, sender.member_.address);
     };
-    const bool is_heard =
-        co_await ask(seq_no, encode_indirect_ping(seq_no, own_, name), Answerer::member_and_other);
+    auto question = ask_to_ping(own_, name, {});
+    const bool is_heard = co_await std::move(question);
     expected_pings_.erase(name);
     if (!has_pinged) co_return std::nullopt;
     co_return is_heard;
@@ -121,7 +127,7 @@ asio::awaitable<bool> MemberPinger::accept_and_hang_up() {
     const auto acceptor = std::make_shared<asio::ip::tcp::acceptor>(
         io_, asio::ip::tcp::endpoint(tcp_endpoint(own_).address(), 0));
     const wire::Source answer_to{own_.ip.wire_bytes(), acceptor->local_endpoint().port(), doctor.name};
-    const auto packet = socket_->pack(encode_ping(++last_seq_no_, member_.name, answer_to));
+    const auto packet = socket_->pack(encode_ping(1, member_.name, answer_to));
     if (packet) socket_->send(*packet, member_.address);
     asio::steady_timer deadline(io_, settings_.timeout);
     deadline.async_wait([acceptor](std::error_code error) { acceptor->close(error); });
@@ -131,24 +137,30 @@ asio::awaitable<bool> MemberPinger::accept_and_hang_up() {
     co_return !error;
 }
 
-asio::awaitable<bool> MemberPinger::ask(std::uint32_t seq_no, Bytes message, Answerer answerer) {
+asio::awaitable<bool> MemberPinger::ask(Question question) {
     if (!socket_) co_return false;
-    const auto packet = socket_->pack(message);
-    if (!packet) co_return false;
-    Question question{asio::steady_timer(io_)};
-    questions_[seq_no] = &question;
-    const int attempts = settings_.route.framing ? 1 : 3;
-    for (int attempt = 0; attempt < attempts && !question.is_answered; ++attempt) {
+    const std::uint32_t number = log_.open(question.answerer);
+    Waiting waiting{asio::steady_timer(io_)};
+    waiting_[number] = &waiting;
+    // With another transport than UDP, each packet can stall the member (probe/packet_socket.hpp).
+    const std::uint32_t attempts = settings_.route.framing ? 1 : question.attempts;
+    // The first repetition waits for the usual round trip, so that a distant member gets none
+    // unless a packet is lost.
+    const int round_trips = question.answerer == Answerer::member ? 1 : 2;
+    const Duration usual = std::min(round_trips * log_.fastest_answer(), settings_.timeout / 2);
+    const Duration interval = (settings_.timeout - usual) / attempts;
+    for (std::uint32_t attempt = 0; attempt < attempts && !waiting.is_answered; ++attempt) {
+        const std::uint32_t seq_no = log_.on_sent(number, std::chrono::steady_clock::now());
         // An error, for example that the packet is too large, counts as a lost packet.
-        socket_->send(*packet, member_.address);
-        log_.on_sent(seq_no, answerer, std::chrono::steady_clock::now());
-        question.timer.expires_after(settings_.timeout / attempts);
+        if (const auto packet = socket_->pack(question.message(seq_no)))
+            socket_->send(*packet, member_.address);
+        waiting.timer.expires_after(attempt == 0 ? usual + interval : interval);
         std::error_code canceled;
-        co_await question.timer.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
+        co_await waiting.timer.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
     }
-    questions_.erase(seq_no);
-    if (!question.is_answered) log_.on_timeout(seq_no);
-    co_return question.is_answered;
+    waiting_.erase(number);
+    if (!waiting.is_answered && question.on_late) on_late_[number] = std::move(question.on_late);
+    co_return waiting.is_answered;
 }
 
 void MemberPinger::take(const wire::PacketMessage& message) {
@@ -170,12 +182,14 @@ void MemberPinger::take(const wire::PacketMessage& message) {
 }
 
 void MemberPinger::take_answer(std::uint32_t seq_no) {
-    const bool is_late = log_.on_answer(seq_no, std::chrono::steady_clock::now());
-    if (const auto on_late = on_late_.find(seq_no); is_late && on_late != on_late_.end()) on_late->second();
-    const auto question = questions_.find(seq_no);
-    if (question == questions_.end()) return;
-    question->second->is_answered = true;
-    question->second->timer.cancel();
+    const auto number = log_.on_answer(seq_no, std::chrono::steady_clock::now());
+    if (!number) return;
+    if (const auto waiting = waiting_.find(*number); waiting != waiting_.end()) {
+        waiting->second->is_answered = true;
+        waiting->second->timer.cancel();
+    } else if (const auto on_late = on_late_.find(*number); on_late != on_late_.end()) {
+        on_late->second();
+    }
 }
 
 void MemberPinger::note(const Accusation& accusation) {

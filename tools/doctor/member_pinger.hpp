@@ -1,8 +1,8 @@
 // MemberPinger sends the doctor's pings, direct and indirect, to one member, from a socket of its
 // own. Each such test is called a question.
 //
-// Over UDP, each question is sent three times before it counts as unanswered, so that a single lost
-// packet is no finding. A later answer still counts in log(), as long as `io` runs. Answers carry
+// Over UDP, each question is repeated before it counts as unanswered, so that lost packets do not
+// pass for a firewall. A later answer still counts in log(), as long as `io` runs. Answers carry
 // gossip; the suspicions in it are collected. Nothing that is sent changes the cluster.
 // Single-threaded: everything happens on the thread that runs `io`.
 #pragma once
@@ -42,7 +42,7 @@ public:
     // name, any node answers.
     asio::awaitable<bool> ping(std::string_view node, OnLate on_late = {});
     // Whether the member answers a ping in a packet of this size, at least 256 bytes.
-    asio::awaitable<bool> ping_with(std::size_t packet_bytes);
+    asio::awaitable<bool> ping_with(std::size_t packet_bytes, std::uint32_t attempts);
     // Whether the member gets an answer when it pings `target` for us.
     asio::awaitable<bool> reaches(const ObservedMember& target, OnLate on_late);
     // Whether a packet from `sender` arrives at the member. The member is asked to ping us. We then
@@ -56,11 +56,19 @@ public:
 
 private:
     struct Question {
+        std::function<Bytes(std::uint32_t seq_no)> message;
+        PingLog::Answerer answerer = PingLog::Answerer::member;
+        std::uint32_t attempts = PingLog::attempts_max;
+        OnLate on_late = {};
+    };
+    // A question that has not timed out yet.
+    struct Waiting {
         asio::steady_timer timer;
         bool is_answered = false;
     };
 
-    asio::awaitable<bool> ask(std::uint32_t seq_no, Bytes message, PingLog::Answerer answerer);
+    asio::awaitable<bool> ask(Question question);
+    asio::awaitable<bool> ask_to_ping(const SocketAddress& target, std::string_view name, OnLate on_late);
     asio::awaitable<bool> accept_and_hang_up();
     void take(const wire::PacketMessage& message);
     void take_answer(std::uint32_t seq_no);
@@ -71,10 +79,10 @@ private:
     const ObservedMember& member_;
     std::unique_ptr<PacketSocket> socket_;  // null if there is no route to the member
     SocketAddress own_;
-    std::uint32_t last_seq_no_ = 0;
-    std::map<std::uint32_t, Question*> questions_;
+    std::uint32_t last_name_ = 0;
+    std::map<std::uint32_t, Waiting*> waiting_;  // by the question's number
     PingLog log_;
-    // The callbacks for late answers, by sequence number. Only a few questions have one.
+    // The callbacks for late answers, by the question's number. Only a few questions have one.
     std::map<std::uint32_t, OnLate> on_late_;
     // The pings that we have asked the member to send us, by the name that they are addressed to.
     // Each callback gets the ping's sequence number.

@@ -38,6 +38,14 @@ enum class Pace : std::uint8_t {
     stopped  ///< The member answered at first, but not the last plain ping.
 };
 
+// The pings to a member whose fate is known; see PingLog::count().
+struct PingCount {
+    std::size_t sent = 0;
+    std::size_t answered = 0;
+
+    std::size_t lost() const { return sent - answered; }
+};
+
 // One of the addresses from the command line.
 struct ObservedTarget {
     std::string text;
@@ -94,6 +102,7 @@ struct ObservedMember {
     std::error_code stream_failure = {};  ///< The code of `stream_error`.
     /// The address from which this host sends packets to the member. Absent without UDP or a route.
     std::optional<IpAddress> asked_from = {};
+    PingCount pings = {};
 
     bool is_on_this_host() const { return asked_from == address.ip; }
     bool is_on_other_host() const { return !is_on_this_host() && !address.ip.is_loopback(); }

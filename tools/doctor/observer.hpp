@@ -5,8 +5,8 @@
 // state are large, only some members are asked for their own list.
 //
 // While it tests packet sizes and the paths between members, it keeps sending plain pings, and
-// retries connections that timed out. So the diagnosis can tell a slow member from a network that
-// loses packets.
+// retries connections that timed out. So the diagnosis can tell a slow member, lost packets and a
+// firewall apart.
 //
 // If the cluster's transport has no UDP, it asks only over TCP streams, so it tests no paths
 // between members and hears no gossip. probe/packet_socket.hpp says what a packet would cost the

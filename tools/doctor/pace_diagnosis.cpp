@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "doctor/finding_text.hpp"
+#include "doctor/loss_diagnosis.hpp"
 
 namespace memberlist::tools {
 
@@ -52,6 +53,19 @@ std::string symptom_of(const ObservedMember& member) {
 
 }  // namespace
 
+bool is_late(const Observations& seen, const ObservedMember& member) {
+    if (member.pace == Pace::late) return true;
+    std::vector<Duration> delays;
+    for (const ObservedMember& other : seen.members) {
+        if (other.answers_packets) delays.push_back(other.slowest_answer);
+    }
+    if (delays.empty()) return false;
+    const auto median = delays.begin() + (std::ssize(delays) - 1) / 2;
+    std::ranges::nth_element(delays, median);
+    // A quarter of our default timeout is the members' default probe timeout.
+    return member.slowest_answer >= *median + seen.timeout / 4;
+}
+
 bool pace_explains_stream(const Observations& seen, const ObservedMember& member) {
     // A connection takes two round trips: one to open it, and one for the question.
     const bool is_too_slow = is_unsteady(member) || 2 * member.slowest_answer >= seen.timeout;
@@ -82,7 +96,8 @@ void diagnose_pace(const Observations& seen, std::vector<Finding>& findings) {
         if (member.is_other_node) continue;
         const std::vector<std::string> untested = tests_without_result(seen, i);
         // Do not report a member that stopped after passing all tests; it may just have left.
-        if (member.pace != Pace::late && untested.empty()) continue;
+        const bool has_spoiled_tests = !untested.empty() && !loss_explains_silence(seen, member);
+        if (!is_late(seen, member) && !has_spoiled_tests) continue;
         std::string problem = shown(member) + " " + symptom_of(member);
         if (!untested.empty()) problem += ", so the doctor could not test " + shown(untested);
         findings.push_back(

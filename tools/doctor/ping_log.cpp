@@ -1,39 +1,50 @@
 #include "doctor/ping_log.hpp"
 
 #include <algorithm>
+#include <utility>
+
+#include "base/assert.hpp"
 
 namespace memberlist::tools {
 
-void PingLog::on_sent(std::uint32_t seq_no, Answerer answerer, Time now) {
+std::uint32_t PingLog::open(Answerer answerer) {
     constexpr std::size_t questions_max = 1'024;
-    Question& question = questions_[seq_no];
-    question.answerer = answerer;
-    question.attempts.push_back(now);
-    // The lowest sequence number is that of the oldest question.
+    const bool measures_loss = answerer == Answerer::member && fastest_answer_.has_value();
+    questions_[++last_question_] = {.answerer = answerer, .measures_loss = measures_loss};
+    // The lowest number is that of the oldest question.
     if (questions_.size() > questions_max) questions_.erase(questions_.begin());
+    return last_question_;
 }
 
-void PingLog::on_timeout(std::uint32_t seq_no) {
-    if (const auto found = questions_.find(seq_no); found != questions_.end())
-        found->second.has_timed_out = true;
+std::uint32_t PingLog::on_sent(std::uint32_t question, Time now) {
+    const auto found = questions_.find(question);
+    if (found == questions_.end()) return question * attempts_max;
+    std::vector<Attempt>& attempts = found->second.attempts;
+    MEMBERLIST_ASSERT(attempts.size() < attempts_max);
+    attempts.push_back({.sent = now});
+    return question * attempts_max + static_cast<std::uint32_t>(attempts.size() - 1);
 }
 
-bool PingLog::on_answer(std::uint32_t seq_no, Time now) {
-    const auto found = questions_.find(seq_no);
-    if (found == questions_.end()) return false;
+std::optional<std::uint32_t> PingLog::on_answer(std::uint32_t seq_no, Time now) {
+    const auto found = questions_.find(seq_no / attempts_max);
+    const std::size_t index = seq_no % attempts_max;
+    if (found == questions_.end() || index >= found->second.attempts.size()) return std::nullopt;
     Question& question = found->second;
-    question.answers.push_back(now);
-    const bool is_late = question.has_timed_out && question.answers.size() == 1;
-    const std::size_t unanswered = question.attempts.size() - question.answers.size();
-    if (question.answerer == Answerer::member) {
-        has_late_answer_ = has_late_answer_ || is_late;
-        // Answers do not say which attempt they are for. Assume that the earliest attempts were
-        // lost, so that loss never passes for a delay.
-        const auto delay = question.answers.front() - question.attempts[unanswered];
-        slowest_answer_ = std::max(slowest_answer_, std::chrono::duration_cast<Duration>(delay));
+    Attempt& attempt = question.attempts[index];
+    if (std::exchange(attempt.is_answered, true)) return std::nullopt;
+
+    const std::size_t settled_before = question.settled;
+    question.settled = std::max(question.settled, index + 1);
+    if (question.measures_loss) {
+        count_.sent += question.settled - settled_before;
+        ++count_.answered;
     }
-    if (unanswered == 0) questions_.erase(found);
-    return is_late;
+    if (question.answerer == Answerer::member) {
+        const auto delay = std::chrono::duration_cast<Duration>(now - attempt.sent);
+        fastest_answer_ = std::min(fastest_answer_.value_or(delay), delay);
+        slowest_answer_ = std::max(slowest_answer_, delay);
+    }
+    return settled_before == 0 ? std::optional(found->first) : std::nullopt;
 }
 
 }  // namespace memberlist::tools

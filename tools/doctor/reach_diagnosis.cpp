@@ -5,6 +5,7 @@
 #include <set>
 
 #include "doctor/finding_text.hpp"
+#include "doctor/loss_diagnosis.hpp"
 #include "doctor/member_evidence.hpp"
 #include "doctor/pace_diagnosis.hpp"
 #include "probe/cause_text.hpp"
@@ -318,7 +319,7 @@ LostPackets find_lost_packets(const Observations& seen) {
     for (const ObservedPath& path : seen.paths) {
         const bool both_answer =
             seen.members[path.from].answers_packets && seen.members[path.to].answers_packets;
-        if (path.is_answered || !both_answer || pace_explains_path(seen, path)) continue;
+        if (path.is_answered || !both_answer || is_inconclusive(seen, path)) continue;
         if (path.passes_forward == false) lost.emplace(path.from, path.to);
         if (path.passes_back == false) lost.emplace(path.to, path.from);
         if (!path.passes_forward || !path.passes_back) unclear.insert(std::minmax(path.from, path.to));
@@ -422,11 +423,13 @@ void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
         const ObservedMember& member = seen.members[i];
         if (member.stream == StreamAnswer::too_large) continue;
         if (member.is_other_node && restarting.contains(member.address)) continue;
-        // If a TCP request timed out because the member is slow, the finding `slow` reports that
-        // instead.
-        const bool is_stream_fine =
-            member.stream == StreamAnswer::understood || pace_explains_stream(seen, member);
-        const bool answers_us = is_stream_fine && (member.answers_packets || is_udp_blocked);
+        // If the member's slowness or lost packets explain a silence, the finding `slow` or `loss`
+        // reports that instead.
+        const bool may_be_lost = loss_explains_silence(seen, member);
+        const bool is_stream_fine = member.stream == StreamAnswer::understood ||
+                                    pace_explains_stream(seen, member) ||
+                                    (may_be_lost && has_timed_out(member.stream));
+        const bool answers_us = is_stream_fine && (member.answers_packets || is_udp_blocked || may_be_lost);
         if (answers_us && !cannot_dial_back(member) && !is_wrong_address(cause_of(evidence_about(seen, i))))
             continue;
         findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));

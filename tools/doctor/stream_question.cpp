@@ -84,8 +84,9 @@ asio::awaitable<StreamReply> ask(asio::io_context& io, const frame::FrameConfig&
     handlers.on_timeout = [pending] {
         pending->finish(stream_answer(Errc::timed_out, pending->is_connected), "no answer in time");
     };
-    std::make_shared<StreamExchange>(io, config, std::move(handlers), std::move(route))
-        ->start(std::move(addresses), timeout);
+    const auto exchange = std::make_shared<StreamExchange>(io, config, std::move(handlers), std::move(route));
+    exchange->repeat_dials();
+    exchange->start(std::move(addresses), timeout);
     std::error_code canceled;
     co_await pending->done.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
     co_return std::move(pending->reply);

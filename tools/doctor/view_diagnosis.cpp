@@ -8,6 +8,7 @@
 
 #include "base/advice.hpp"
 #include "doctor/finding_text.hpp"
+#include "doctor/pace_diagnosis.hpp"
 
 namespace memberlist::tools {
 
@@ -138,7 +139,7 @@ std::string advice_on_differences(const Observations& seen, const std::vector<st
     // A slow member is declared failed by others, and wrongly declares others failed.
     std::vector<std::string> slow;
     for (const ObservedMember& member : seen.members) {
-        if (member.pace == Pace::late && std::ranges::count(concerned, member.name) > 0)
+        if (std::ranges::count(concerned, member.name) > 0 && is_late(seen, member))
             slow.push_back(member.name);
     }
     std::ranges::sort(slow);

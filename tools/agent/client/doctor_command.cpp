@@ -43,8 +43,9 @@ tools::Manual doctor_manual() {
         .arguments = "[OPTIONS] [TARGET...]",
         .description =
             "Asks one node of a cluster for the list of members, checks each of them, and says what is wrong "
-            "and what to do. It finds members that do not answer or are slow, packets that get lost in one "
-            "direction or because of their size, members that disagree about who is alive, duplicate names, "
+            "and what to do. It finds members that do not answer or are slow, packets that get lost at "
+            "random, in one direction or because of their size, members that disagree about who is alive, "
+            "duplicate names, "
             "odd incarnations, mixed versions, keys and labels that differ, members that often suspect "
             "healthy ones, full buffers, names that delay an Alertmanager's notifications, and stale or "
             "differing rings of dskit.\n"

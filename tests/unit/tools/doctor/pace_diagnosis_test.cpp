@@ -47,7 +47,7 @@ TEST_CASE("no silence of a member that is late or has stopped is blamed on the n
 TEST_CASE("a delay within the timeout excuses only the tests that it can spoil", "[tools][doctor]") {
     Observations seen = healthy_cluster({"a", "b", "c"});
     ObservedMember& member = seen.members[1];
-    member.slowest_answer = 600ms;
+    member.slowest_answer = 450ms;
     CHECK(diagnose(seen).empty());
     SECTION("paths") {
         silence_paths(seen, 0, 1);
@@ -64,6 +64,35 @@ TEST_CASE("a delay within the timeout excuses only the tests that it can spoil",
     SECTION("sizes") {
         member.packet_bytes = 700;
         CHECK(only_finding(seen).kind == "packet-size");
+    }
+}
+
+TEST_CASE("a member that answers a quarter of the timeout later than most is slow", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c", "d"});
+    const Duration usual = GENERATE(0ms, 700ms);
+    for (ObservedMember& member : seen.members) member.slowest_answer = usual;
+    seen.members[1].slowest_answer = usual + 499ms;
+    CHECK(diagnose(seen).empty());
+    seen.members[1].slowest_answer = usual + 500ms;
+    seen.accusations = {{"a", "b", 1}, {"a", "b", 2}, {"a", "b", 3}};
+    CHECK(only_finding(seen).kind == "slow");
+    CHECK(only_finding(seen).members == std::vector<std::string>{"b"});
+    SECTION("with a longer timeout") {
+        seen.timeout = 3s;
+        CHECK(only_finding(seen).kind == "accuser");
+    }
+    SECTION("with another one") {
+        seen.members[2].slowest_answer = usual + 500ms;
+        CHECK(diagnose(seen).size() == 2);
+    }
+    SECTION("beside members that do not answer") {
+        seen.members[2].answers_packets = seen.members[3].answers_packets = false;
+        seen.members[2].slowest_answer = seen.members[3].slowest_answer = 0s;
+        CHECK(std::ranges::count(diagnose(seen), "slow", &Finding::kind) == 1);
+    }
+    SECTION("if the lists differ") {
+        change_views(seen.members[0], [](View& view) { view.erase("b"); });
+        CHECK(diagnose(seen).front().advice == "First find out why b answers late.");
     }
 }
 
