@@ -4,8 +4,8 @@
 #include <asio/use_awaitable.hpp>
 
 #include "base/overloaded.hpp"
-#include "msgpack/writer.hpp"
 #include "probe/endpoints.hpp"
+#include "probe/ping_padding.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {
@@ -39,18 +39,6 @@ Bytes encode_indirect_ping(std::uint32_t seq_no, const SocketAddress& target, st
     return message;
 }
 
-// Adds an entry to the map of an encoded ping, under a key that no node knows and each skips.
-void append_padding(std::size_t bytes, Bytes& ping) {
-    // The map's header follows the type byte. Its low bits hold the number of entries, at most 15
-    // for a ping.
-    constexpr std::size_t map_head_at = 1;
-    ++ping[map_head_at];
-    msgpack::Writer writer(ping);
-    writer.write(std::string_view("Padding"));
-    writer.write(BytesView(Bytes(bytes)));
-    writer.finish();
-}
-
 }  // namespace
 
 MemberPinger::MemberPinger(asio::io_context& io, const Settings& settings, const ObservedMember& member)
@@ -71,17 +59,7 @@ asio::awaitable<bool> MemberPinger::ping(std::string_view node, OnLate on_late) 
 
 asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes, std::uint32_t attempts) {
     const auto message = [this, packet_bytes](std::uint32_t seq_no) {
-        // The msgpack header of a string grows by two bytes once it is longer than 31 bytes.
-        constexpr std::size_t longer_head = 2;
-        const Bytes ping = encode_ping(seq_no, member_.name);
-        Bytes padded = ping;
-        append_padding(0, padded);
-        const auto packet = socket_->pack(padded);
-        if (packet && packet->size() + longer_head < packet_bytes) {
-            padded = ping;
-            append_padding(packet_bytes - packet->size() - longer_head, padded);
-        }
-        return padded;
+        return pad_ping(encode_ping(seq_no, member_.name), packet_bytes, settings_.frame);
     };
     return ask({.message = message, .attempts = attempts});
 }
