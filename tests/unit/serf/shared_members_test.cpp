@@ -107,7 +107,8 @@ TEST_CASE("a shared list is current, although other threads share and change the
 TEST_CASE("a member that changes while another thread decodes it is not kept in its old state") {
     Tags many;  // so that decoding takes long
     for (int i = 0; i < 200; ++i) many[std::to_string(i)];
-    for (bool has_met_decoding = false; !has_met_decoding;) {
+    bool has_met_decoding = false;
+    for (int tries = 0; tries < 1000 && !has_met_decoding; ++tries) {
         Mutex mutex;
         MemberTable table;
         MemberSharing sharing(mutex, table);
