@@ -39,9 +39,6 @@ bool is_trusted_user(uid_t user) { return user == ::geteuid() || user == 0; }
 
 // Whether the file, or the target of a link, belongs to a user other than us and root. False for a
 // missing file.
-// The default socket ignores $RUNTIME_DIRECTORY and $XDG_RUNTIME_DIR if they are such folders, as
-// after `su` or `sudo -E`. A command uses a default socket only if it belongs to the same user, to
-// root, or to the systemd unit's user in /run/memberlist.
 bool is_of_other_user(const fs::path& path) {
     struct stat file {};
     return (::lstat(path.c_str(), &file) == 0 && !is_trusted_user(file.st_uid)) ||
