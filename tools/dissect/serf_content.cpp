@@ -26,25 +26,52 @@ bool has_serf_type(BytesView message, SerfType type) {
 
 enum class Likeness { none, partial, exact };
 
+template <class Message>
+bool has_field(std::string_view key) {
+    return std::apply([&](const auto&... field) { return ((field.key == key) || ...); },
+                      msgpack::Schema<Message>::fields);
+}
+
 // Compares the keys of a map with the fields of `Message`. Successful decoding alone proves
 // nothing, because the decoder accepts any map, as Go's does.
 template <class Message>
 Likeness likeness_to(BytesView body) {
-    constexpr auto names = std::apply([](const auto&... field) { return std::array{field.key...}; },
-                                      msgpack::Schema<Message>::fields);
+    constexpr std::size_t fields = std::tuple_size_v<decltype(msgpack::Schema<Message>::fields)>;
     msgpack::Reader reader(body, serf_depth_max);
     const std::size_t keys = reader.read_map_head();
     std::size_t known = 0;
     for (std::size_t i = 0; i < keys && !reader.has_failed(); ++i) {
-        if (std::ranges::find(names, reader.read_key()) != names.end()) ++known;
+        if (has_field<Message>(reader.read_key())) ++known;
         reader.skip();
     }
     if (known == 0) return Likeness::none;
-    return known == keys && known == names.size() ? Likeness::exact : Likeness::partial;
+    return known == keys && known == fields ? Likeness::exact : Likeness::partial;
 }
 
 void add_hidden(std::string name, Content& content) {
     content.fields.push_back({std::move(name), std::string("hidden"), {}, "it may hold a key"});
+}
+
+// Adds the entries of a map that are no fields of `Message`, such as those of a newer Serf.
+template <class Message>
+void add_unknown_fields(BytesView body, Content& content, TreeBudget& budget) {
+    // Keys travel in queries and their responses, and a damaged name may stand before one.
+    constexpr bool may_hold_key =
+        std::same_as<Message, serf::QueryMessage> || std::same_as<Message, serf::QueryResponse> ||
+        std::same_as<Message, serf::KeyResponse> || std::same_as<Message, serf::RelayHeader>;
+    constexpr std::size_t key_bytes_shown = 64;
+    msgpack::Reader reader(body, serf_depth_max);
+    for (std::size_t left = reader.read_map_head(); left > 0; --left) {
+        const std::string_view key = reader.read_key();
+        const BytesView from = reader.rest();
+        reader.skip();
+        if (reader.has_failed()) return;
+        if (has_field<Message>(key) || !admit_part(content, budget)) continue;
+        const BytesView encoded = from.first(from.size() - reader.rest().size());
+        const Value value = may_hold_key ? Value(std::string("hidden")) : Value(Blob(encoded));
+        content.fields.push_back(
+            {std::string(key.substr(0, key_bytes_shown)), value, {}, "unknown, skipped"});
+    }
 }
 
 Content tags_content(const serf::Tags& tags, TreeBudget& budget) {
@@ -94,6 +121,7 @@ public:
         if (!decoded || likeness == Likeness::none) return std::nullopt;
         Content content{kind};
         describe(*decoded, content);
+        add_unknown_fields<Message>(message.subspan(1), content, budget_);
         bool is_all_read = rest.empty();
         if constexpr (std::same_as<Message, serf::RelayHeader>) is_all_read = nest(direct(rest), content);
         content.is_guess = likeness != Likeness::exact || !is_all_read;

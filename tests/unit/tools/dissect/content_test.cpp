@@ -77,6 +77,21 @@ TEST_CASE("bytes that resemble Serf's are a guess, and never broken", "[tools][c
         CHECK(of_payload(test::from_hex(other)).empty());
 }
 
+// Adds the entry "Reason": "drain" to the map of a Serf message.
+Bytes with_new_field(Bytes message) {
+    ++message.at(1);
+    return concat({message, as_bytes("\xa6Reason\xa5"), as_bytes("drain")});
+}
+
+TEST_CASE("an unknown field of Serf is named, without its value if that may be a key", "[tools][content]") {
+    const Bytes leave = in_packet(with_new_field(recorded("leave intent of `")));
+    const std::string tree = to_text(TreeReader({}, TreeDepth::content).packet(leave));
+    CHECK_THAT(tree, Contains("Reason = a5647261696e (6 bytes)  (unknown, skipped)"));
+    CHECK_THAT(tree, Contains("Prune = true\n") && !Contains("Prune = c3"));
+    for (const char* what : {"query;", "ack of"})
+        CHECK_THAT(of_payload(with_new_field(recorded(what))), Contains(R"(Reason="hidden")"));
+}
+
 TEST_CASE("tags are escaped, and are a guess without Serf's versions", "[tools][content]") {
     const Bytes tags = serf::encode_tags({{"\x1b[2J", "a\nb"}});
     Bytes alive;
