@@ -34,7 +34,8 @@ Cause cause_in_key(const Evidence& evidence) {
     if (evidence.remedy == Remedy::key_as_text) return Cause::key_is_text;
     if (evidence.remedy == Remedy::no_label) return Cause::needless_label;
     if (evidence.stream_failure == Errc::not_decryptable) return Cause::missing_key;
-    return evidence.stream_failure == Errc::not_encrypted ? Cause::needless_key : Cause::wrong_key;
+    if (evidence.stream_failure == Errc::not_encrypted) return Cause::needless_key;
+    return evidence.remedy == Remedy::convert_key ? Cause::key_is_hexadecimal : Cause::wrong_key;
 }
 
 // Explains why we got no TCP connection. If members reach the node, a firewall may be shutting out

@@ -44,7 +44,10 @@ enum class Remedy : std::uint8_t {
     key_as_text,  ///< The node uses the base64 text of our key as its key, without decoding it.
     /// The node answers if we send no label. Go's memberlist before v0.3.0 knows no labels, and
     /// mistakes a labeled message for an unencrypted one.
-    no_label
+    no_label,
+    /// None of the above helps, and a key of ours was given in hexadecimal. This one is not tried:
+    /// the key has to be converted even if it is not the node's.
+    convert_key
 };
 
 // What a tool has found out about a node. Fields that the tool has not tested keep their defaults.
@@ -78,6 +81,7 @@ enum class Cause : std::uint8_t {
     missing_key,
     needless_key,
     key_is_text,
+    key_is_hexadecimal,
     wrong_label,
     needless_label,
     wrong_name,

@@ -1,6 +1,7 @@
 #include "probe/cause_text.hpp"
 
 #include "base/advice.hpp"
+#include "probe/hexadecimal_key.hpp"
 
 namespace memberlist::tools {
 
@@ -10,6 +11,7 @@ std::string advice_on_key(Cause cause) {
     if (cause == Cause::key_is_text)
         return std::string("The node's key is the very text that we have read as base64, so ") +
                key_text_advice;
+    if (cause == Cause::key_is_hexadecimal) return hexadecimal_key_advice;
     std::string advice =
         "Pass the key of the cluster with --keys-file, --keyring-file or --encrypt, or none if it has none.";
     if (cause == Cause::missing_key) advice += " The node has a key, and we have none.";
@@ -36,6 +38,7 @@ Explanation explain_cause(Cause cause, const std::string& place, const std::stri
         case Cause::missing_key:
         case Cause::needless_key:
         case Cause::key_is_text:
+        case Cause::key_is_hexadecimal:
             return {node + " does not share our key: " + error + ".", advice_on_key(cause)};
         case Cause::wrong_label:
             return {node + " closes the connection without an answer, as nodes with a different label do.",

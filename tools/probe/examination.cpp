@@ -1,6 +1,7 @@
 #include "probe/examination.hpp"
 
 #include "memberlist/encoding.hpp"
+#include "probe/hexadecimal_key.hpp"
 #include "probe/packet_socket.hpp"
 #include "probe/stream_exchange.hpp"
 #include "wire/encode.hpp"
@@ -88,7 +89,8 @@ Remedy find_remedy(const Contact& contact) {
     }
     Contact unlabeled = contact;
     unlabeled.frame.label.clear();
-    return !contact.frame.label.empty() && answers(unlabeled) ? Remedy::no_label : Remedy::none;
+    if (!contact.frame.label.empty() && answers(unlabeled)) return Remedy::no_label;
+    return has_hexadecimal_key(contact.frame.keyring->keys()) ? Remedy::convert_key : Remedy::none;
 }
 
 }  // namespace memberlist::tools

@@ -31,6 +31,17 @@ TEST_CASE("a remedy that works overrules the look of another key", "[tools][doct
     CHECK(cause_of({.stream = StreamAnswer::other_key, .remedy = Remedy::no_label}) == Cause::needless_label);
 }
 
+TEST_CASE("a hexadecimal key is blamed only if the node has a key", "[tools][doctor]") {
+    const auto cause = [](std::error_code failure) {
+        return cause_of(
+            {.stream = StreamAnswer::other_key, .stream_failure = failure, .remedy = Remedy::convert_key});
+    };
+    CHECK(cause(Errc::not_encrypted) == Cause::needless_key);
+    const Explanation explanation = explain_cause(cause(Errc::decrypt_failed), "10.0.0.1:7946", "");
+    CHECK_THAT(explanation.problem, Catch::Contains("does not share our key"));
+    CHECK_THAT(explanation.advice, Catch::Contains("hexadecimal") && Catch::Contains("xxd -r -p | base64"));
+}
+
 TEST_CASE("the advice names the usual gossip ports, and the MTU if no answer comes", "[tools][doctor]") {
     CHECK_THAT(explain_cause(Cause::wrong_label, "10.0.0.1:8300", "").advice, Catch::Contains("port 8301"));
     const auto advice = [](Cause cause) { return explain_cause(cause, "10.0.0.1:7946", "").advice; };
