@@ -133,6 +133,10 @@ check_usage() {
         usage "--interval $number" "--interval: must be a duration from 1ms" "$ping" 127.0.0.1:1 --interval $number
         usage "--timeout $number" "--timeout: must be a duration from 1ms" "$ping" 127.0.0.1:1 --timeout $number
     done
+    usage "-i 0" "-i: must be seconds or a duration from 1ms" "$ping" 127.0.0.1:1 -i 0
+    usage "--timeout without a unit" "--timeout: must be a duration" "$ping" 127.0.0.1:1 --timeout 2
+    usage "a size that UDP cannot carry" "1 to 65507" "$ping" 127.0.0.1:1 -s 65508
+    usage "a size for a relayed ping" "--indirect" "$ping" 127.0.0.1:1 -s 1400 --indirect 127.0.0.1:2
     usage "a target's port 0" "1 to 65535" "$ping" 127.0.0.1:0
     usage "a target's port 65536" "1 to 65535" "$ping" 127.0.0.1:65536
     usage "a target's port 65536 after brackets" "1 to 65535" "$ping" "[::1]:65536"
@@ -380,6 +384,19 @@ check_live_nodes() {
 
 # ---- ping ----
 
+check_padding() {
+    local carrier
+    expect "a padded ping" 0 "^2 sent, 2 answered" "$ping" "${address[sealed]}" "${sealed[@]}" -s 1400 -c 2 -i 0.01 -W 60
+    expect "a padded ping over TCP" 0 "^1 sent, 1 answered" "$ping" "${address[sealed]}" "${sealed[@]}" --tcp -s 9000 -c 1 -W 60
+    start sizes "$recv" --bind 127.0.0.1:0 --json
+    for carrier in udp tcp; do
+        # shellcheck disable=SC2046  # an option, or nothing
+        "$ping" "${address[sizes]}" $([[ $carrier == udp ]] || echo --tcp) -s 1234 -c 1 -W 0.3 >/dev/null 2>&1 || true
+        seen sizes "a ping of the chosen size over $carrier" ".carrier == \"$carrier\" and .ok and .bytes == 1234"
+    done
+    stop sizes TERM
+}
+
 check_ping() {
     local answered='^2 sent, 2 answered, 0% lost' quick=(--count 2 --interval 10ms) once=(--count 1 --timeout 300ms) before
     local until_refused=("${once[@]}")
@@ -402,6 +419,9 @@ check_ping() {
     expect "an encrypted, labeled node over TCP" 0 "$answered" "$ping" "${address[sealed]}" --tcp "${sealed[@]}" "${quick[@]}"
     expect "a labeled node" 0 "$answered" "$ping" "${address[labeled]}" --label blue "${quick[@]}"
     expect "a node with the old encryption" 0 "$answered" "$ping" "${address[old]}" --key "$key" "${quick[@]}"
+    check_padding
+    expect "a hexadecimal key is named" 1 "hexadecimal digits" "$ping" "${address[sealed]}" --label blue --tcp \
+        --key 000102030405060708090a0b0c0d0e0f -c 1 -W 60
 
     local coordinate=0184aa41646a7573746d656e74ca00000000a54572726f72ca3fc00000a6486569676874ca3a83126fa356656392ca3f000000cabe800000
     start_peer talkative --ack-payload "hi there"

@@ -1,5 +1,6 @@
 #include "debug/pinger.hpp"
 #include "probe/packet_socket.hpp"
+#include "probe/ping_padding.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {
@@ -8,11 +9,12 @@ namespace {
 
 class PacketPinger final : public Pinger {
 public:
-    PacketPinger(const PingTarget& target, PingReport& report) : target_(target), report_(report) {}
+    PacketPinger(const frame::FrameConfig& config, const PingTarget& target, PingReport& report)
+        : config_(config), target_(target), report_(report) {}
 
-    Result<void> open(asio::io_context& io, const frame::FrameConfig& config) {
+    Result<void> open(asio::io_context& io) {
         auto socket = PacketSocket::open(
-            io, config, peer(),
+            io, config_, peer(),
             {.on_message = [this](const wire::PacketMessage& message,
                                   const SocketAddress& from) { take(message, from); },
              .on_unreadable = [this](const std::string& why,
@@ -33,6 +35,7 @@ public:
                          message);
         } else {
             wire::encode(wire::Ping{seq_no, target_.node, from}, message);
+            message = pad_ping(std::move(message), target_.packet_bytes, config_);
         }
         report_.on_sent(seq_no);
         const auto packet = socket_->pack(message);
@@ -49,6 +52,7 @@ private:
         if (const auto* nack = std::get_if<wire::Nack>(&message)) report_.on_nack(nack->seq_no, from);
     }
 
+    const frame::FrameConfig& config_;
     const PingTarget& target_;
     PingReport& report_;
     std::unique_ptr<PacketSocket> socket_;
@@ -58,8 +62,8 @@ private:
 
 Result<std::unique_ptr<Pinger>> make_packet_pinger(asio::io_context& io, const frame::FrameConfig& config,
                                                    const PingTarget& target, PingReport& report) {
-    auto pinger = std::make_unique<PacketPinger>(target, report);
-    if (auto opened = pinger->open(io, config); !opened) return opened.error();
+    auto pinger = std::make_unique<PacketPinger>(config, target, report);
+    if (auto opened = pinger->open(io); !opened) return opened.error();
     return std::unique_ptr<Pinger>(std::move(pinger));
 }
 

@@ -8,6 +8,7 @@
 #include "cli/command_line.hpp"
 #include "cli/route_options.hpp"
 #include "cli/security_options.hpp"
+#include "debug/ping_advice.hpp"
 #include "debug/pinger.hpp"
 #include "memberlist/text.hpp"
 #include "probe/cause_text.hpp"
@@ -15,6 +16,7 @@
 #include "probe/examination.hpp"
 #include "probe/other_transport.hpp"
 #include "probe/packet_socket.hpp"
+#include "probe/ping_padding.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {
@@ -32,7 +34,8 @@ struct PingOptions {
     std::string node;
     bool tcp = false;
     bool json = false;
-    std::uint32_t count = 0;  // 0: no limit
+    std::uint32_t count = 0;       // 0: no limit
+    std::size_t packet_bytes = 0;  // 0: no padding
     Duration interval = 1s;
     Duration timeout = 2s;
 
@@ -43,6 +46,17 @@ struct PingOptions {
     bool makes_node_dial() const { return route.framing && !via.empty(); }
 };
 
+// Adds an option for a time, and its short form of ping(8), which also takes plain seconds.
+void add_time(CLI::App& app, const std::string& name, const std::string& short_name, Duration& time,
+              const std::string& help, const std::string& preset) {
+    const auto store = [&time](Duration given) { time = given; };
+    auto* option = add_parsed(app, name, "DURATION", parse_duration, store,
+                              help + ", in ms, s, m or h, from 1ms to 1000000h (default " + preset + ")");
+    add_parsed(app, short_name, "SECONDS", parse_seconds_or_duration, store,
+               "In place of " + name + ", and also in plain seconds, such as 0.2 (default " + preset + ")")
+        ->excludes(option);
+}
+
 void add_options(CLI::App& app, PingOptions& options) {
     app.add_option("TARGET", options.target, "HOST[:PORT] of the node (required); the default port is 7946")
         ->required();
@@ -52,21 +66,26 @@ void add_options(CLI::App& app, PingOptions& options) {
     auto* tcp = app.add_flag("--tcp", options.tcp,
                              "Ping over TCP, with one connection per ping; times include connecting "
                              "(default: UDP packets, if the transport has them)");
-    app.add_option("--indirect", options.via,
-                   "Ask the node at this address to ping the target, as a node does when its own ping fails; "
-                   "not with --tcp (default: ping directly)")
-        ->type_name("HOST[:PORT]")
-        ->excludes(tcp);
+    auto* indirect =
+        app.add_option(
+               "--indirect", options.via,
+               "Ask the node at this address to ping the target, as a node does when its own ping fails; "
+               "not with --tcp (default: ping directly)")
+            ->type_name("HOST[:PORT]")
+            ->excludes(tcp);
     add_number(
         app, "-c,--count", "N", {1, std::numeric_limits<std::uint32_t>::max()},
         [&](std::uint64_t count) { options.count = static_cast<std::uint32_t>(count); },
         "Stop after this many pings (default: no limit)");
-    add_parsed(
-        app, "--interval", "DURATION", parse_duration, [&](Duration time) { options.interval = time; },
-        "Time between pings, in ms, s, m or h, from 1ms to 1000000h (default 1s)");
-    add_parsed(
-        app, "--timeout", "DURATION", parse_duration, [&](Duration time) { options.timeout = time; },
-        "Time to wait for an answer, in ms, s, m or h, from 1ms to 1000000h (default 2s)");
+    add_number(
+        app, "-s,--size", "BYTES", {1, padded_packet_bytes_max},
+        [&](std::uint64_t bytes) { options.packet_bytes = static_cast<std::size_t>(bytes); },
+        "Pad each ping to a packet of this size, without the IP and UDP headers; nodes send up to 1400 bytes "
+        "by default. No ping gets smaller, and answers are not padded; not with --indirect (default: no "
+        "padding)")
+        ->excludes(indirect);
+    add_time(app, "--interval", "-i", options.interval, "Time between pings", "1s");
+    add_time(app, "--timeout", "-W", options.timeout, "Time to wait for an answer", "2s");
     app.add_flag("--json", options.json, "Print a JSON object per line (default: text)");
     add_security_options(app, options.security, KeyUse::both,
                          "Label of the cluster, at most 255 bytes (default: none)");
@@ -99,9 +118,10 @@ Manual ping_manual() {
                         "1  no ping was answered, or the output could not be written",
                         "2  the command line is invalid, or a host name has no address"},
         .examples =
-            {"memberlist-debug-ping 10.0.0.1:7946 --count 3",
+            {"memberlist-debug-ping 10.0.0.1:7946 -c 5", "memberlist-debug-ping 10.0.0.1:7946 -c 50 -i 0.2",
+             "memberlist-debug-ping 10.0.0.1:7946 -c 5 -s 1400",
              "memberlist-debug-ping 10.0.0.1:7946 --node db-1 --keys-file keys --label blue --interval 200ms",
-             "memberlist-debug-ping 10.0.0.1:7946 --tcp --count 1 --timeout 500ms",
+             "memberlist-debug-ping 10.0.0.1:7946 --tcp -c 5 --timeout 500ms",
              "memberlist-debug-ping 10.0.0.1:7946 --indirect 10.0.0.2:7946"},
     };
 }
@@ -157,11 +177,13 @@ std::string headline(const PingOptions& options, const PingTarget& target) {
     if (options.security.label)
         line += ", label " + render_text(*options.security.label, name_bytes_shown, TextForm::quoted);
     if (!options.security.keys.empty()) line += ", encrypted";
+    if (target.packet_bytes > 0) line += ", padded up to " + std::to_string(target.packet_bytes) + " bytes";
     return line;
 }
 
 // Finds out why no ping is answered, and says so on standard error. Blocks for a few seconds.
-void report_cause(const PingOptions& options, const PingTarget& target) {
+// Returns false if it finds no fault, because the node answers.
+bool report_cause(const PingOptions& options, const PingTarget& target) {
     const Contact contact{.address = target.via.value_or(target.address),
                           .frame = frame_config(options.security),
                           .route = target.route,
@@ -173,18 +195,23 @@ void report_cause(const PingOptions& options, const PingTarget& target) {
     if (is_listening(evidence.stream) && evidence.stream != StreamAnswer::understood) {
         const std::string advice =
             other_transport({contact.address}, contact.frame, contact.route, contact.timeout);
-        if (!advice.empty()) return complain(program, options.target + ": " + advice);
+        if (!advice.empty()) {
+            complain(program, options.target + ": " + advice);
+            return true;
+        }
     }
-    if (const Cause cause = cause_of(evidence); cause != Cause::none) {
-        const Explanation explanation = explain_cause(cause, contact.address.to_string(), error);
-        complain(program, explanation.problem);
-        complain(program, explanation.advice);
-    } else if (!target.via && !options.uses_streams()) {
-        complain(
-            program,
-            "The node answers now, so it may have been paused, or packets were lost. Ping it again. If "
-            "that always ends here, a NAT hides this host's address, which only the unanswered pings name.");
-    }
+    const Cause cause = cause_of(evidence);
+    if (cause == Cause::none) return false;
+    const Explanation explanation = explain_cause(cause, contact.address.to_string(), error);
+    complain(program, explanation.problem);
+    complain(program, explanation.advice);
+    return true;
+}
+
+// Says what may explain the `unanswered` pings if report_cause() has found no fault.
+void advise(const PingOptions& options, std::uint64_t unanswered) {
+    const std::string advice = advice_on({unanswered, options.packet_bytes, options.uses_streams()});
+    if (options.via.empty() && !advice.empty()) complain(program, advice);
 }
 
 ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget& target) {
@@ -218,17 +245,24 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
     // If no ping is answered, report the likely cause after a few seconds, because pinging may go
     // on for long. The diagnosis blocks, so it runs on another thread and does not distort the
     // round-trip times.
-    std::future<void> early_report;
+    std::future<bool> early_report;
     asio::steady_timer patience(io, options.timeout + 3s);
     patience.async_wait([&](std::error_code) {
-        if (!report.was_answered())
-            early_report = std::async(std::launch::async, [&] { report_cause(options, target); });
+        if (report.was_answered()) return;
+        early_report = std::async(std::launch::async, [&, unanswered = report.settled()] {
+            const bool has_cause = report_cause(options, target);
+            // With --count, the advice waits for the end, when more pings support it.
+            if (!has_cause && options.count == 0) advise(options, unanswered);
+            return has_cause;
+        });
     });
     io.run();
     signals.clear();
     report.print_statistics();
     if (report.was_answered()) return ExitCode::success;
-    if (!is_interrupted && !early_report.valid()) report_cause(options, target);
+    if (is_interrupted && !early_report.valid()) return ExitCode::failure;
+    const bool has_cause = early_report.valid() ? early_report.get() : report_cause(options, target);
+    if (!has_cause) advise(options, report.settled());
     return ExitCode::failure;
 }
 
@@ -254,6 +288,7 @@ ExitCode run(const PingOptions& options) {
     PingTarget target;
     target.route = *route;
     target.node = options.node;
+    target.packet_bytes = options.packet_bytes;
     const auto address = resolve_peer(options.target, *route);
     if (!address) {
         complain(program, "TARGET: " + address.error().message());

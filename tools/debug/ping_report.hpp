@@ -38,6 +38,8 @@ public:
     void on_settled(std::function<void()> call) { on_settled_ = std::move(call); }
     bool was_answered() const { return round_trips_.count() > 0; }
     bool were_all_answered() const { return round_trips_.count() == sent_; }
+    // The number of pings that are no longer waited for.
+    std::uint64_t settled() const { return sent_ - waiting_.size(); }
     void print_statistics() const;
 
 private:

@@ -21,6 +21,7 @@ struct PingTarget {
     std::string node;                  ///< Name that the node must have; empty: any.
     std::optional<SocketAddress> via;  ///< Node that relays the ping; absent: ping directly.
     transports::Route route;
+    std::size_t packet_bytes = 0;  ///< Size to which direct pings are padded.
 };
 
 inline constexpr std::string_view source_name = "memberlist-debug-ping";

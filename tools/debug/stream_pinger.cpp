@@ -1,4 +1,5 @@
 #include "debug/pinger.hpp"
+#include "probe/ping_padding.hpp"
 #include "probe/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
@@ -29,7 +30,7 @@ private:
     Bytes ping(std::uint32_t seq_no, const SocketAddress& own) const {
         Bytes message;
         wire::encode(wire::Ping{seq_no, target_.node, {own.ip.wire_bytes(), own.port, source_name}}, message);
-        return message;
+        return pad_ping(std::move(message), target_.packet_bytes, config_);
     }
 
     void take(std::uint32_t seq_no, const wire::StreamMessage& answer) {

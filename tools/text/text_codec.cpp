@@ -29,6 +29,13 @@ Result<Duration> parse_duration(std::string_view text) {
                  "must be a duration from 1ms to 1000000h, such as 500ms, 1.5s or 1m30s" + but_not(text)};
 }
 
+Result<Duration> parse_seconds_or_duration(std::string_view text) {
+    const bool is_plain = text.find_first_not_of("0123456789.") == text.npos;
+    if (auto time = parse_duration(std::string(text) + (is_plain ? "s" : ""))) return time;
+    return Error{Errc::invalid_argument,
+                 "must be seconds or a duration from 1ms to 1000000h, such as 0.2 or 500ms" + but_not(text)};
+}
+
 std::string in_lower_case(std::string_view text) {
     std::string lower(text);
     std::transform(lower.begin(), lower.end(), lower.begin(),

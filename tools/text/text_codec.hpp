@@ -26,6 +26,9 @@ std::optional<std::uint64_t> parse_c_number(const std::string& text);
 // Parses Go's forms, such as "500ms", "1.5s" or "1h30m", from one millisecond to a million hours.
 Result<Duration> parse_duration(std::string_view text);
 
+// Like parse_duration(), but also takes a plain number of seconds, such as "0.2", as ping(8) does.
+Result<Duration> parse_seconds_or_duration(std::string_view text);
+
 // Changes only the letters of ASCII.
 std::string in_lower_case(std::string_view text);
 

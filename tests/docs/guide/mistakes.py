@@ -40,7 +40,8 @@ CAUSES = {
     "udp": r"UDP probes failed|not over UDP|No member answers over UDP",
     "tcp": r"not over TCP|accepts no TCP connection",
     "address": r"does not reach this node at|\) advertises a|should not advertise",
-    "loss-or-nat": r"paused, or packets were lost.* a NAT hides",
+    "loss": r"paused, or packets were lost",
+    "nat": r"a NAT lies between",
     "serf": r"--serf or --consul|Serf coordinate",
     "cloud": r"DNS name of the servers",
     "limit": r"limits\.members\b",
@@ -68,6 +69,7 @@ class Row:
     seed: str = SEED
     host: str = "true"                 # commands that prepare the node's host
     ping_back: str = ""                # arguments with which ping runs on the members' host instead
+    pings: int = 1
     advice: str = ""                   # words that a later warning of the node must have
     has_neighbor: bool = False         # a third Go member runs on the node's host
     is_serf: bool = False
@@ -130,8 +132,8 @@ ROWS = [
     all_name("cloud auto-join", "cloud", seed="'provider=aws tag_key=role secret_access_key=hush/hush'", is_refused=True),
     Row("limit of members", "limit", "", None, "limit", node=f"--bind {NODE} --limits-members 2"),
     Row("ping for another name", "", "name", ping_back=f"{NODE} --node other"),
-    Row("loss is no mistake", "", "loss-or-nat", host=LOSS),
-    Row("NAT is no mistake", "", "loss-or-nat", "here", "untested", host=NAT, node="--advertise 10.7.0.3"),
+    Row("loss is no mistake", "", "loss", host=LOSS),
+    Row("NAT is no mistake", "", "nat", "here", "untested", pings=5, host=NAT, node="--advertise 10.7.0.3"),
     Row("second network is no mistake", "", "", "untested", "untested", host="ip address add 10.7.0.3/32 dev lo", node="--bind 10.7.0.3"),
 ]
 
@@ -200,11 +202,11 @@ class Scene:
 
     def ping(self, row):
         host, arguments = ("members", row.ping_back) if row.ping_back else ("new", f"{row.seed} {row.access}")
-        done = self.run(host, f"memberlist-debug-ping -c 1 --timeout 1s {arguments}")
+        done = self.run(host, f"memberlist-debug-ping -c {row.pings} -i 0.1 --timeout 1s {arguments}")
         if row.ping in ("", "serf"):
             return done.stdout, done.returncode == 0 and not done.stderr
         # The further pings are no answers, and leave no trace in a pipe.
-        is_plain = re.fullmatch(r"(PING .*\nseq=1: .*\n\n--- .*\n1 sent, 0 answered, .*\n)?", done.stdout)
+        is_plain = re.fullmatch(rf"(PING .*\n(seq=\d: .*\n){{{row.pings}}}\n--- .*\n{row.pings} sent, 0 answered, .*\n)?", done.stdout)
         return done.stderr, done.returncode == 1 and is_plain
 
     def doctor(self, host, arguments, causes):

@@ -7,6 +7,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
+TEST_CASE("the short options of ping take plain seconds as well as durations", "[tools]") {
+    CHECK(parse_seconds_or_duration("0.2").value() == 200ms);
+    CHECK(parse_seconds_or_duration("3").value() == 3s);
+    CHECK(parse_seconds_or_duration("1m").value() == 1min);
+    for (const char* wrong : {"", ".", "0", "-1", "0.0001", "1.2.3", "1m30", "1e3"})
+        CHECK_FALSE(parse_seconds_or_duration(wrong));
+    CHECK(parse_seconds_or_duration("0").error().message().ends_with(R"(, not "0")"));
+}
+
 TEST_CASE("a duration is a number above zero with a unit, at most a million hours", "[tools]") {
     CHECK(parse_duration("500ms").value() == 500ms);
     CHECK(parse_duration("10s").value() == 10s);
