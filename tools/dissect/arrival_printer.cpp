@@ -56,12 +56,17 @@ void mark_as_cut(const Arrival& arrival, Layer& tree) {
 bool output_is_terminal() { return isatty(STDOUT_FILENO) != 0; }
 
 void ArrivalPrinter::print(const Arrival& arrival) {
+    const Layer tree = read(arrival);
+    options_.json ? print_json(arrival, tree) : print_text(arrival, tree);
+}
+
+Layer ArrivalPrinter::read(const Arrival& arrival) {
     Layer tree = arrival.carrier == Carrier::tcp
                      ? connection_tree(reader_, arrival.bytes, arrival.dialed_label, arrival.position)
-                     : reader_.packet(arrival.bytes);
+                     : reader_.packet(arrival.bytes, arrival.missing);
     if (arrival.missing != Missing::nothing) mark_as_cut(arrival, tree);
     add_to_totals(arrival, tree);
-    options_.json ? print_json(arrival, tree) : print_text(arrival, tree);
+    return tree;
 }
 
 void ArrivalPrinter::add_to_totals(const Arrival& arrival, const Layer& tree) {
@@ -76,6 +81,7 @@ void ArrivalPrinter::add_to_totals(const Arrival& arrival, const Layer& tree) {
         faulty_streams_.erase(route);
     }
     if (is_whole(tree)) return;
+    if (has_failed_decryption(tree)) has_failed_to_decrypt_ = true;
     if (faulty_streams_.size() == faulty_streams_max) faulty_streams_.clear();
     if (is_stream && !faulty_streams_.insert(route).second) return;
     ++(arrival.missing == Missing::nothing ? broken_ : cut_);

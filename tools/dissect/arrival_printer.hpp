@@ -20,11 +20,12 @@ struct PrintOptions {
     bool json = false;
     bool verbose = false;  ///< In text output: print the tree below the line.
     bool is_terminal = output_is_terminal();
+    bool pairs = false;  ///< Totals for each pair of members take the place of the packets.
 
     // How deeply to decode. Plain text in a pipe is read by programs, so it leaves out the decoded
     // content of messages.
     TreeDepth depth() const {
-        return json || verbose || is_terminal ? TreeDepth::content : TreeDepth::layers;
+        return !pairs && (json || verbose || is_terminal) ? TreeDepth::content : TreeDepth::layers;
     }
 };
 
@@ -34,6 +35,8 @@ public:
         : reader_(std::move(tree), options.depth()), options_(options) {}
 
     void print(const Arrival& arrival);
+    // Decodes and counts an arrival without printing it.
+    Layer read(const Arrival& arrival);
 
     // Prints the totals: "12 packets of 840 bytes, 1 stream of 102 bytes, 1 of them broken, 2 cut".
     // The last part appears only if something was cut, and the rate only with `seconds`. In JSON:
@@ -45,6 +48,7 @@ public:
     std::uint64_t count() const { return packets_ + streams_; }
     std::uint64_t broken() const { return broken_; }
     std::uint64_t cut() const { return cut_; }  // not included in broken()
+    bool has_failed_to_decrypt() const { return has_failed_to_decrypt_; }
 
 private:
     void add_to_totals(const Arrival& arrival, const Layer& tree);
@@ -59,6 +63,7 @@ private:
     std::uint64_t stream_bytes_ = 0;
     std::uint64_t broken_ = 0;
     std::uint64_t cut_ = 0;
+    bool has_failed_to_decrypt_ = false;
     // The streams that broken_ or cut_ include already, by source and destination.
     std::set<std::pair<SocketAddress, SocketAddress>> faulty_streams_;
 };

@@ -28,6 +28,11 @@ const Problem* first_problem(const Layer& tree) {
 
 bool is_whole(const Layer& tree) { return first_problem(tree) == nullptr; }
 
+bool has_failed_decryption(const Layer& tree) {
+    if (tree.problem && tree.problem->error.code == Errc::decrypt_failed) return true;
+    return std::ranges::any_of(tree.inner, has_failed_decryption);
+}
+
 std::vector<const Layer*> messages_of(const Layer& tree) {
     std::vector<const Layer*> messages;
     collect_messages(tree, messages);

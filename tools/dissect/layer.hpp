@@ -88,6 +88,9 @@ bool is_whole(const Layer& tree);
 // Returns the first problem, from the outside in, or nullptr.
 const Problem* first_problem(const Layer& tree);
 
+// True if none of the given keys could decrypt a part of the tree.
+bool has_failed_decryption(const Layer& tree);
+
 // Returns the messages: all layers that a node would act upon, in order.
 std::vector<const Layer*> messages_of(const Layer& tree);
 

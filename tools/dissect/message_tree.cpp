@@ -29,7 +29,8 @@ Layer begin_layer(Slice message) {
 
 // Adds trailing bytes, which nodes ignore.
 void note_surplus(Slice rest, Layer& layer) {
-    if (!rest.bytes.empty()) layer.fields.push_back({"surplus", Blob(rest.bytes), rest.place(), "ignored"});
+    if (!rest.bytes.empty())
+        layer.fields.push_back({surplus_field, Blob(rest.bytes), rest.place(), "ignored"});
 }
 
 void add_raw(std::string name, Slice raw, Layer& layer) {

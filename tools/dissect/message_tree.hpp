@@ -13,6 +13,9 @@ namespace memberlist::tools {
 
 class FieldTrace;
 
+// The name of the field for bytes after the end of a message.
+inline constexpr const char* surplus_field = "surplus";
+
 // Decodes one packet or one stream.
 class MessageTree {
 public:

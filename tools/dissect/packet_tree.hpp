@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "dissect/arrival.hpp"
 #include "dissect/kept_frames.hpp"
 #include "dissect/layer.hpp"
 #include "dissect/slice.hpp"
@@ -34,9 +35,12 @@ public:
     TreeReader(const TreeReader&) = delete;  // the ciphers refer to nonces_
     TreeReader& operator=(const TreeReader&) = delete;
 
-    Layer packet(BytesView datagram) { return packet(datagram, options_.limits); }
+    // `missing` says whether `datagram` is only the beginning of a packet.
+    Layer packet(BytesView datagram, Missing missing = Missing::nothing) {
+        return packet(datagram, options_.limits, missing);
+    }
     // Decodes a packet under `limits`, for a transport whose limits differ from those of UDP.
-    Layer packet(BytesView datagram, const wire::Limits& limits);
+    Layer packet(BytesView datagram, const wire::Limits& limits, Missing missing = Missing::nothing);
 
     // Decodes one message of a stream. A reply has no label header of its own;
     // `dialed_label` is the label that the dialer sent, if known.

@@ -90,6 +90,24 @@ TEST_CASE("a truncated ping is a ping, not an encrypted packet", "[tools][tree]"
     CHECK(first_problem(tree)->offset == 10);
 }
 
+TEST_CASE("a whole packet that may be encrypted is a ping only if it decodes completely", "[tools][tree]") {
+    // An empty map, an array, a map with an unknown field, and a map that breaks after a field.
+    const std::string start = GENERATE("80", "9107", "81a17807", "82a55365714e6f07");
+    const auto [type, kind] =
+        GENERATE(table<std::string, std::string>({{"00", "ping"}, {"01", "indirect-ping"}}));
+    Bytes packet = from_hex(type + start);
+    packet.resize(61, 0xc1);
+    CHECK(kinds(packet_tree(packet)) == "packet encrypt");
+    CHECK(kinds(packet_tree(packet, with_keys({golden_key()}))) == "packet encrypt");
+    CHECK(kinds(TreeReader({}).packet(packet, Missing::captured)) == "packet " + kind);
+    packet.pop_back();  // Version 0 cannot have this length.
+    CHECK(kinds(packet_tree(packet)) == (type == "00" ? "packet ping" : "packet encrypt"));
+
+    Bytes plain = from_hex(type + "81a44e6f6465bf");
+    plain.resize(plain.size() + 31 + GENERATE(0U, 5U), 'n');  // with and without bytes behind it
+    CHECK(kinds(packet_tree(plain, with_keys({golden_key()}))) == "packet " + kind);
+}
+
 TEST_CASE("a wrong label is reported as a problem, and reading continues", "[tools][tree]") {
     TreeOptions options = with_keys({golden_key()});
     options.label = "red";
