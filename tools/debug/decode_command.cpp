@@ -16,6 +16,7 @@
 #include "files/small_file.hpp"
 #include "memberlist/encoding.hpp"
 #include "os/descriptor.hpp"
+#include "probe/hexadecimal_key.hpp"
 
 namespace memberlist::tools {
 
@@ -85,11 +86,13 @@ ExitCode decode(const DecodeOptions& options) {
     }
     TreeReader reader(options.tree, options.print.depth());
     bool is_ok = true;
+    bool has_failed_to_decrypt = false;
     std::string first_json;
     // Further trees are kept as text, which takes a fraction of the memory of JSON values.
     std::string more_json;
     const auto show = [&](const Layer& tree) {
         is_ok = is_ok && is_whole(tree);
+        if (has_failed_decryption(tree)) has_failed_to_decrypt = true;
         if (!options.print.json) return print_line(to_text(tree) + summary(tree));
         if (!more_json.empty()) more_json += ',';
         (first_json.empty() ? first_json : more_json) += to_line(to_json(tree));
@@ -105,6 +108,8 @@ ExitCode decode(const DecodeOptions& options) {
         print_line(R"({"ok":)" + to_line(is_ok) + R"(,"tree":)" + first_json +
                    (more_json.empty() ? "" : R"(,"more":[)" + more_json + "]") + "}");
     }
+    if (has_failed_to_decrypt && has_hexadecimal_key(options.tree.keys))
+        complain(codec_name, hexadecimal_key_advice);
     return is_ok ? ExitCode::success : ExitCode::failure;
 }
 

@@ -9,7 +9,9 @@
 #include "debug/capture_reader.hpp"
 #include "debug/capture_traffic.hpp"
 #include "debug/codec_name.hpp"
+#include "debug/pair_report.hpp"
 #include "dissect/arrival_printer.hpp"
+#include "probe/hexadecimal_key.hpp"
 
 namespace memberlist::tools {
 
@@ -58,6 +60,18 @@ Result<void> read_frames(CaptureReader& capture, const std::string& file, Captur
     return outcome;
 }
 
+void print_pairs(PairTotals& totals, bool as_json) {
+    const std::vector<PairTotal> pairs = totals.finish();
+    if (as_json) {
+        for (const PairTotal& pair : pairs) print_line(pair_json_line(pair));
+    } else {
+        for (const std::string& line : pair_lines(pairs)) print_line(line);
+    }
+    if (totals.has_overflowed())
+        complain(codec_name, "--pairs has reached its limit of " + std::to_string(totals.pairs_max()) +
+                                 " pairs, and leaves out the rest of the capture");
+}
+
 ExitCode decode_capture(const PcapOptions& options) {
     CaptureInput input;
     const auto report = [&](const Error& error) {
@@ -70,17 +84,39 @@ ExitCode decode_capture(const PcapOptions& options) {
         return ExitCode::usage;
     }
     ArrivalPrinter printer(options.tree, options.print);
-    CaptureTraffic traffic(options.port, [&](const Arrival& arrival) { printer.print(arrival); });
+    PairTotals totals;
+    CaptureTraffic traffic(options.port, [&](const Arrival& arrival) {
+        options.print.pairs ? totals.add(arrival, printer.read(arrival)) : printer.print(arrival);
+    });
     const auto printed = read_frames(**capture, options.file, traffic);
+    if (options.print.pairs) print_pairs(totals, options.print.json);
     if (const SkippedTraffic& skipped = traffic.skipped(); skipped.is_empty()) {
         printer.print_summary({});
     } else {
         printer.print_summary({}, {{"skipped", skipped.to_json()}});
         if (!output_error()) complain(codec_name, skipped.to_text());
     }
+    if (printer.has_failed_to_decrypt() && has_hexadecimal_key(options.tree.keys))
+        complain(codec_name, hexadecimal_key_advice);
     if (!printed) report(printed.error());
-    return !printed || printer.broken() + printer.cut() > 0 ? ExitCode::failure : ExitCode::success;
+    const bool is_all_read = printed && printer.broken() + printer.cut() == 0 && !totals.has_overflowed();
+    return is_all_read ? ExitCode::success : ExitCode::failure;
 }
+
+constexpr const char* pairs_help =
+    "--pairs prints a row for each pair of members with signs of loss, the worst first. A member that loses "
+    "packets is in most rows. Healthy pairs share one line. Only UDP packets count, and each ping counts "
+    "once, however often it was sent or captured. Loss does not change the exit status.\n"
+    "  PINGS        pings of FROM to TO, including those on behalf of other members\n"
+    "  UNANSWERED   those that TO did not answer within 10 seconds; ? if none was judged\n"
+    "  INDIRECT     probes in which FROM asked other members to ping TO\n"
+    "  ACCUSATIONS  incarnations of TO that FROM suspected or declared dead\n"
+    "A ping without an answer is not judged if it lies in the last second of the capture, if the capture "
+    "does not show its way back, or if a packet on that way cannot be read. Packets that tcpdump reports as "
+    "dropped look like loss. Memory grows with the pairs, up to a million of them.\n"
+    "\n"
+    "With --json, each pair has a line, healthy or not: {\"event\": \"pair\", \"from\", \"to\", \"pings\", "
+    "\"unanswered\", \"not_judged\", \"indirect_requests\", \"accusations\"}. The summary follows.";
 
 Manual pcap_manual() {
     return {
@@ -105,7 +141,8 @@ Manual pcap_manual() {
             "\n"
             "Whatever the size of FILE, at most 256 MiB wait for their rest: 128 MiB of streams, 64 MiB of "
             "messages in pieces, and 64 MiB of fragments, which wait for 30 seconds of the capture.",
-        .sections = {{"JSON",
+        .sections = {{"PAIRS", pairs_help},
+                     {"JSON",
                       "One line per packet and stream: {\"time\", \"carrier\", \"from\", \"to\", \"bytes\", "
                       "\"ok\", \"cut\", \"tree\"} (tree: see 'memberlist-debug-codec decode --help'). Each "
                       "further message of a stream has a line with \"continues\": true. The "
@@ -118,6 +155,7 @@ Manual pcap_manual() {
              "2  the command line is invalid, the file is not a capture, or its link type is unsupported"},
         .examples = {"tcpdump -i any -w gossip.pcap port 7946",
                      "memberlist-debug-codec pcap gossip.pcap --keys-file keys --label blue",
+                     "memberlist-debug-codec pcap gossip.pcap --pairs",
                      "memberlist-debug-codec pcap gossip.pcap --port 0 -v",
                      "memberlist-debug-codec pcap gossip.pcap --json | jq 'select(.ok | not)'"},
     };
@@ -134,9 +172,14 @@ void add_pcap_command(CLI::App& app, ExitCode& exit_code) {
         [options](std::uint64_t port) { options->port = static_cast<std::uint16_t>(port); },
         "Show only traffic from or to this port, UDP and TCP; 0 shows all ports (default 7946)");
     command.add_flag("--json", options->print.json, "Print one JSON object per line (default: text)");
-    command.add_flag(
+    auto* verbose = command.add_flag(
         "-v,--verbose", options->print.verbose,
         "In text output, also print the tree of each packet and stream (default: one line each)");
+    command
+        .add_flag("--pairs", options->print.pairs,
+                  "Print totals for each pair of members, which show who loses packets; not with -v "
+                  "(default: print the packets)")
+        ->excludes(verbose);
     add_security_options(command, options->tree, KeyUse::decrypt,
                          "Label of the cluster, at most 255 bytes; any other label counts as broken "
                          "(default: any label is accepted)");

@@ -13,6 +13,7 @@
 #include "dissect/arrival_printer.hpp"
 #include "dissect/tree_json.hpp"
 #include "probe/endpoints.hpp"
+#include "probe/hexadecimal_key.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {
@@ -119,6 +120,8 @@ ExitCode receive(asio::io_context& io, AnyReceiver& receiver, std::optional<Capt
     const auto begun = std::chrono::steady_clock::now();
     io.run();
     printer.print_summary(std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count());
+    if (printer.has_failed_to_decrypt() && has_hexadecimal_key(options.tree.keys))
+        complain(program, hexadecimal_key_advice);
     if (capture && written) written = capture->close();
     if (written) return ExitCode::success;
     complain(program, "--write " + options.write + ": " + written.error().message());

@@ -107,5 +107,20 @@ TEST_CASE("a capture of two Go nodes is reported as broken without their key", "
     CHECK_THAT(run.out, Contains("19 packets of 2248 bytes, 3 streams of 418 bytes, 22 of them broken\n"));
 }
 
+TEST_CASE("--pairs prints totals in place of the packets of real Go nodes", "[tools][pcap]") {
+    const auto text = run_codec({"pcap", capture, "--key", capture_key, "--pairs"});
+    CHECK(text.code == 0);
+    CHECK_THAT(text.out, Catch::StartsWith("2 healthy pairs with ") && Contains("0 of them broken") &&
+                             !Contains("udp"));
+    const auto json = run_codec({"pcap", capture, "--key", capture_key, "--pairs", "--json"});
+    CHECK_THAT(json.out, Catch::StartsWith(R"({"event":"pair","from":"go-1","to":"go-2",)") &&
+                             Contains(R"({"event":"summary",)"));
+    CHECK(count(json.out, "\n") == 3);
+    const auto without_key = run_codec({"pcap", capture, "--pairs"});
+    CHECK(without_key.code == 1);
+    CHECK_THAT(without_key.out, Contains("no ping") && !Contains("healthy"));
+    CHECK(run_codec({"pcap", capture, "--pairs", "-v"}).code == 2);
+}
+
 }  // namespace
 }  // namespace memberlist::test

@@ -297,6 +297,30 @@ TEST_CASE("a stream with a cut segment is shown as one stream up to the cut", "[
     CHECK_THAT(run.out, Contains("1 stream of 8 bytes, 0 of them broken, 1 cut\n"));
 }
 
+TEST_CASE("a long ping that was cut is still shown as a ping", "[tools][pcap]") {
+    const Bytes ping = joined({from_hex("0082a55365714e6f07a44e6f6465da0040"), Bytes(64, 'n')});
+    const auto run = run_pcap(pcapng({Frame(ethernet_frame("0800", udp_v4(ping)), 14 + 20 + 8 + 45)}));
+    CHECK_THAT(run.out, Contains("45 bytes: ping SeqNo=7 CUT"));
+}
+
+TEST_CASE("a hexadecimal key is named once, and only if decryption fails", "[tools][pcap]") {
+    const std::string digits = "000102030405060708090a0b0c0d0e0F";
+    const std::string converted = "AAECAwQFBgcICQoLDA0ODw==";
+    const std::string other = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB";
+    const std::string sealed = run_codec({"encode", "nack", "--key", converted}).out;
+    const Frame frame(ethernet_frame("0800", udp_v4(from_hex(sealed.substr(0, sealed.find('\n'))))));
+    const Bytes file = pcapng({frame, frame});
+    for (const ToolRun& run :
+         {run_pcap(file, {"--key", other, "--key", digits}), run_pcap(file, {"--key", digits, "--pairs"}),
+          run_codec({"decode", sealed, "--key", digits})}) {
+        CHECK_THAT(run.err, Contains("hexadecimal") && Contains("xxd -r -p | base64") && !Contains(digits));
+        CHECK(std::ranges::count(run.err, '\n') == 1);
+    }
+    CHECK(run_pcap(file, {"--key", other}).err.empty());
+    CHECK(run_pcap(file, {"--key", digits, "--key", converted}).err.empty());
+    CHECK(run_codec({"decode", "0282", "--key", digits}).err.empty());
+}
+
 TEST_CASE("a capture of another port says so on standard error and in JSON", "[tools][pcap]") {
     const auto file = pcapng({Frame(ethernet_frame("0800", udp_v4(ack, 53)))});
     const auto run = run_pcap(file);

@@ -1,0 +1,198 @@
+#include "debug/pair_totals.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "dissect/message_kinds.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// A late answer is no loss, so a probe stays open for twice as long as Go's probes take in a WAN.
+constexpr std::chrono::seconds answer_delay_max{10};
+// A ping is unanswered only if the capture goes on for this long, twice Go's timeout in a LAN.
+constexpr std::chrono::seconds silence_min{1};
+// Bounds the probes that wait, even if the capture's clock stands still.
+constexpr std::size_t open_probes_max = 100'000;
+
+// A field that the message lacks has its zero value, as for a node.
+template <class T>
+T field_or_zero(const Layer& message, std::string_view name) {
+    const Field* field = find_field(message, name);
+    const T* value = field == nullptr ? nullptr : std::get_if<T>(&field->value);
+    return value == nullptr ? T{} : *value;
+}
+
+std::string name_in(const Layer& message, std::string_view field) {
+    constexpr std::size_t name_bytes_max = 512;  // No member has a longer name.
+    return field_or_zero<std::string>(message, field).substr(0, name_bytes_max);
+}
+
+SocketAddress address_in(const Layer& message, std::string_view ip, std::string_view port) {
+    return {field_or_zero<IpAddress>(message, ip),
+            static_cast<std::uint16_t>(field_or_zero<std::uint64_t>(message, port))};
+}
+
+// Adds `value` to a list of the latest few distinct values. Returns false if it is there already.
+template <class T>
+bool remember_latest(const T& value, std::vector<T>& latest) {
+    constexpr std::size_t values_max = 16;
+    if (std::ranges::find(latest, value) != latest.end()) return false;
+    if (latest.size() == values_max) latest.erase(latest.begin());
+    latest.push_back(value);
+    return true;
+}
+
+}  // namespace
+
+void PairTotals::add(const Arrival& arrival, const Layer& tree) {
+    using wire::MessageType;
+    if (arrival.carrier != Carrier::udp) return;
+    has_overflowed_ = std::max({pairs_.size(), routes_}) >= pairs_max_;
+    if (has_overflowed_) return;
+    now_ = std::chrono::duration_cast<Moment>(arrival.time.time_since_epoch());
+    // The clock may also jump back, as between two captures in one file.
+    while (!probes_.empty() && (probes_.size() >= open_probes_max ||
+                                abs(now_ - probes_.at(probes_in_order_.front()).begun) > answer_delay_max))
+        judge_oldest_probe();
+
+    const auto [route, is_new] = routes_to_[arrival.to].try_emplace(arrival.from);
+    if (is_new) ++routes_;
+    if (!is_whole(tree)) {
+        route->second = now_;
+        return;
+    }
+    for (const Layer* message : messages_of(tree)) {
+        const auto is = [&](MessageType type) { return message->kind == kind_name(type); };
+        if (is(MessageType::ping)) on_ping(arrival, *message);
+        if (is(MessageType::indirect_ping)) on_indirect_ping(arrival, *message);
+        if (is(MessageType::ack)) on_ack(arrival, *message);
+        if (is(MessageType::suspect) || is(MessageType::dead)) on_accusation(*message);
+    }
+}
+
+void PairTotals::on_ping(const Arrival& packet, const Layer& ping) {
+    Probe& probe = probe_of_sender(packet, ping);
+    if (probe.pinged != nullptr) return;
+    const Member sender = member_at(packet.from, name_in(ping, "SourceNode"));
+    const Member target = member_at(packet.to, name_in(ping, "Node"));
+    probe.pinged = &pairs_[{sender, target}];
+    probe.way_back = probe.pinged->way_back = {packet.to, packet.from};
+}
+
+void PairTotals::on_indirect_ping(const Arrival& packet, const Layer& request) {
+    if (std::exchange(probe_of_sender(packet, request).has_asked_others, true)) return;
+    const Member sender = member_at(packet.from, name_in(request, "SourceNode"));
+    const Member target = member_at(address_in(request, "Target", "Port"), name_in(request, "Node"));
+    ++pairs_[{sender, target}].indirect_requests;
+}
+
+// An ack may come before its ping if the captures of several hosts were merged.
+void PairTotals::on_ack(const Arrival& packet, const Layer& ack) {
+    ProbeId id{packet.to, field_or_zero<std::uint64_t>(ack, "SeqNo")};
+    const auto advertised = advertised_.find(packet.to);
+    if (advertised != advertised_.end() && !probes_.contains(id)) id.first = advertised->second;
+    remember_latest(packet.from, probe_of(id).acked_by);
+}
+
+// Gossip repeats an accusation through many members, so the packet's addresses say nothing.
+void PairTotals::on_accusation(const Layer& accusation) {
+    const std::string accuser = name_in(accusation, "From");
+    const std::string accused = name_in(accusation, "Node");
+    const bool is_leave = accuser == accused;
+    if (is_leave) return;
+    Pair& pair = pairs_[{accuser, accused}];
+    if (remember_latest(field_or_zero<std::uint64_t>(accusation, "Incarnation"), pair.accused_incarnations))
+        ++pair.accusations;
+}
+
+PairTotals::Probe& PairTotals::probe_of(const ProbeId& id) {
+    const auto [probe, is_new] = probes_.try_emplace(id);
+    if (is_new) {
+        probe->second.begun = now_;
+        probes_in_order_.push_back(id);
+    }
+    return probe->second;
+}
+
+// Go: net.go handlePing answers to the source in the message, if it has one.
+PairTotals::Probe& PairTotals::probe_of_sender(const Arrival& packet, const Layer& message) {
+    const SocketAddress source = address_in(message, "SourceAddr", "SourcePort");
+    const SocketAddress answer_to = source.port == 0 ? packet.from : source;
+    advertised_[packet.from] = answer_to;
+    return probe_of({answer_to, field_or_zero<std::uint64_t>(message, "SeqNo")});
+}
+
+PairTotals::Member PairTotals::member_at(const SocketAddress& address, const std::string& name) {
+    if (name.empty()) return address;
+    names_[address] = name;
+    return name;
+}
+
+void PairTotals::judge_oldest_probe() {
+    const Probe probe = std::move(probes_.extract(probes_in_order_.front()).mapped());
+    probes_in_order_.pop_front();
+    if (probe.pinged == nullptr) return;
+    const SocketAddress& target = probe.way_back.first;
+    // A target with several addresses may answer from another one. But helpers pass on their own
+    // answers under the same number, so once they are asked, only the target's address counts.
+    const bool is_answered = probe.has_asked_others
+                                 ? std::ranges::find(probe.acked_by, target) != probe.acked_by.end()
+                                 : !probe.acked_by.empty();
+    const auto* route = find_route(probe.way_back);
+    const bool may_be_unreadable = route != nullptr && *route >= probe.begun;
+    if (is_answered) {
+        ++probe.pinged->answered;
+    } else if (may_be_unreadable || now_ - probe.begun < silence_min) {
+        ++probe.pinged->unknown;
+    } else {
+        ++probe.pinged->silent;
+    }
+}
+
+const std::optional<PairTotals::Moment>* PairTotals::find_route(const Route& route) const {
+    const auto sources = routes_to_.find(route.second);
+    if (sources == routes_to_.end()) return nullptr;
+    const auto found = sources->second.find(route.first);
+    return found == sources->second.end() ? nullptr : &found->second;
+}
+
+// A filter or an asymmetric route may hide the answers of one member, and show those of others.
+bool PairTotals::shows_way_back(const Pair& pair) const {
+    if (pair.answered > 0 || find_route(pair.way_back) != nullptr) return true;
+    // A member that is down sends nothing at all. It is enough then that the capture shows other
+    // packets to the sender, and that the sender has missed an answer, too.
+    return pair.indirect_requests > 0 && routes_to_.contains(pair.way_back.second);
+}
+
+std::string PairTotals::name_of(const Member& member) const {
+    const auto* address = std::get_if<SocketAddress>(&member);
+    if (address == nullptr) return std::get<std::string>(member);
+    const auto name = names_.find(*address);
+    return name == names_.end() ? address->to_string() : name->second;
+}
+
+std::vector<PairTotal> PairTotals::finish() {
+    while (!probes_.empty()) judge_oldest_probe();
+    // Old versions of Go do not name the sender of a ping, so a pair may have several entries.
+    std::map<std::pair<std::string, std::string>, PairTotal> by_names;
+    for (const auto& [members, pair] : pairs_) {
+        PairTotal& total = by_names[{name_of(members.first), name_of(members.second)}];
+        total.answered += pair.answered;
+        total.unknown += pair.unknown;
+        (shows_way_back(pair) ? total.unanswered : total.unknown) += pair.silent;
+        total.indirect_requests += pair.indirect_requests;
+        total.accusations += pair.accusations;
+    }
+    std::vector<PairTotal> totals;
+    totals.reserve(by_names.size());
+    for (auto& [names, total] : by_names) {
+        std::tie(total.from, total.to) = names;
+        totals.push_back(std::move(total));
+    }
+    std::ranges::stable_sort(totals, std::greater{}, &PairTotal::troubles);
+    return totals;
+}
+
+}  // namespace memberlist::tools
