@@ -9,7 +9,7 @@
 #include "support/catch.hpp"
 #include "support/hex.hpp"
 
-namespace memberlist::test {
+namespace memberlist::test::pcap_command_test {
 namespace {
 
 using Catch::Matchers::Contains;
@@ -345,4 +345,4 @@ TEST_CASE("port 7946 is shown, another one on request, and 0 is all of them", "[
 }
 
 }  // namespace
-}  // namespace memberlist::test
+}  // namespace memberlist::test::pcap_command_test
