@@ -22,7 +22,7 @@ struct PairTotal {
     std::string to;
     std::uint64_t answered = 0;
     std::uint64_t unanswered = 0;
-    std::uint64_t unknown = 0;  ///< The capture cannot show whether these were answered.
+    std::uint64_t unknown = 0;            ///< The capture cannot show whether these were answered.
     std::uint64_t indirect_requests = 0;  ///< One for each probe, however many helpers were asked.
     std::uint64_t accusations = 0;        ///< One per incarnation, suspected or declared dead.
 
