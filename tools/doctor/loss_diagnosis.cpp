@@ -61,9 +61,11 @@ std::string counts_text(const Members& lossy, Members others) {
 
 }  // namespace
 
-// Of the 20 pings that a member gets, a good network loses up to three now and then.
+// Of the 20 pings that a member gets, a good network loses up to three now and then. A single
+// gap is what a restart of the member leaves.
 bool is_lossy(const ObservedMember& member) {
-    return member.pings.lost() >= 4 && 10 * member.pings.lost() >= member.pings.sent;
+    const PingCount& pings = member.pings;
+    return pings.lost() >= 4 && 10 * pings.lost() >= pings.sent && pings.gaps > 1;
 }
 
 bool loss_explains_silence(const Observations& seen, const ObservedMember& member) {

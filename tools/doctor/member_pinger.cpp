@@ -64,16 +64,20 @@ asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes, std::uin
     return ask({.message = message, .attempts = attempts});
 }
 
-asio::awaitable<bool> MemberPinger::reaches(const ObservedMember& target, OnLate on_late) {
-    return ask_to_ping(target.address, target.name, std::move(on_late));
+asio::awaitable<bool> MemberPinger::reaches(const ObservedMember& target, std::uint32_t attempts,
+                                            OnLate on_late) {
+    return ask_to_ping(target.address, target.name, attempts, std::move(on_late));
 }
 
 asio::awaitable<bool> MemberPinger::ask_to_ping(const SocketAddress& target, std::string_view name,
-                                                OnLate on_late) {
+                                                std::uint32_t attempts, OnLate on_late) {
     const auto message = [target, name](std::uint32_t seq_no) {
         return encode_indirect_ping(seq_no, target, name);
     };
-    return ask({.message = message, .answerer = Answerer::member_and_other, .on_late = std::move(on_late)});
+    return ask({.message = message,
+                .answerer = Answerer::member_and_other,
+                .attempts = attempts,
+                .on_late = std::move(on_late)});
 }
 
 asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
@@ -86,7 +90,7 @@ asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
         const auto packet = sender.socket_->pack(encode_ping(expected, sender.member_.name, answer_to));
         if (packet) sender.socket_->send(*packet, sender.member_.address);
     };
-    auto question = ask_to_ping(own_, name, {});
+    auto question = ask_to_ping(own_, name, PingLog::attempts_max, {});
     const bool is_heard = co_await std::move(question);
     expected_pings_.erase(name);
     if (!has_pinged) co_return std::nullopt;

@@ -44,7 +44,7 @@ public:
     // Whether the member answers a ping in a packet of this size, at least 256 bytes.
     asio::awaitable<bool> ping_with(std::size_t packet_bytes, std::uint32_t attempts);
     // Whether the member gets an answer when it pings `target` for us.
-    asio::awaitable<bool> reaches(const ObservedMember& target, OnLate on_late);
+    asio::awaitable<bool> reaches(const ObservedMember& target, std::uint32_t attempts, OnLate on_late);
     // Whether a packet from `sender` arrives at the member. The member is asked to ping us. We then
     // ping `sender` with the same sequence number and the member as the reply address, so that
     // `sender` acknowledges in our place. Absent if the ping does not arrive here, for example
@@ -68,7 +68,8 @@ private:
     };
 
     asio::awaitable<bool> ask(Question question);
-    asio::awaitable<bool> ask_to_ping(const SocketAddress& target, std::string_view name, OnLate on_late);
+    asio::awaitable<bool> ask_to_ping(const SocketAddress& target, std::string_view name,
+                                      std::uint32_t attempts, OnLate on_late);
     asio::awaitable<bool> accept_and_hang_up();
     void take(const wire::PacketMessage& message);
     void take_answer(std::uint32_t seq_no);

@@ -42,6 +42,7 @@ enum class Pace : std::uint8_t {
 struct PingCount {
     std::size_t sent = 0;
     std::size_t answered = 0;
+    std::size_t gaps = 0;  ///< In how many separate runs the pings were lost.
 
     std::size_t lost() const { return sent - answered; }
 };

@@ -34,10 +34,13 @@ std::optional<std::uint32_t> PingLog::on_answer(std::uint32_t seq_no, Time now) 
     if (std::exchange(attempt.is_answered, true)) return std::nullopt;
 
     const std::size_t settled_before = question.settled;
+    const bool had_gap = question.has_gap();
     question.settled = std::max(question.settled, index + 1);
+    ++question.answered;
     if (question.measures_loss) {
         count_.sent += question.settled - settled_before;
         ++count_.answered;
+        count_.gaps = count_.gaps + (question.has_gap() ? 1 : 0) - (had_gap ? 1 : 0);
     }
     if (question.answerer == Answerer::member) {
         const auto delay = std::chrono::duration_cast<Duration>(now - attempt.sent);

@@ -58,6 +58,9 @@ private:
         std::vector<Attempt> attempts = {};
         /// The number of attempts up to the last one that was answered.
         std::size_t settled = 0;
+        std::size_t answered = 0;
+
+        bool has_gap() const { return answered < settled; }
     };
 
     std::map<std::uint32_t, Question> questions_;

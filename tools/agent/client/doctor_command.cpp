@@ -110,7 +110,8 @@ void add_options(CLI::App& app, DoctorOptions& options) {
         "at the beginning and at the end (default 3s)");
     add_parsed(
         app, "--timeout", "DURATION", parse_duration, [&](Duration time) { options.observe.timeout = time; },
-        "Time to wait for each answer, in ms, s, m or h, from 1ms to 1000000h (default 2s)");
+        "Time to wait for each answer, in ms, s, m or h, from 1ms to 1000000h. A member that answers a "
+        "quarter of it later than most is slow (default 2s)");
     add_parsed(
         app, "--udp-buffer-size", "BYTES", parse_packet_bytes,
         [&](std::size_t bytes) { options.packet_bytes = bytes; },

@@ -103,8 +103,8 @@ private:
         member.answers_packets = ping(index, log);
         member.is_other_node = !member.answers_packets && ping(index, log);
         member.packet_bytes = 0;
-        if (!member.answers_packets) return;
-        for (std::size_t bytes = 350; bytes <= 1400; bytes += 175) {
+        if (!member.answers_packets && !member.is_other_node) return;
+        for (std::size_t bytes = 350; bytes <= 1400 && member.answers_packets; bytes += 175) {
             if (ping(index, log, bytes)) member.packet_bytes = bytes;
         }
         bool is_answered = true;

@@ -5,7 +5,9 @@
 namespace memberlist::tools {
 namespace {
 
-PingCount losing(std::size_t lost, std::size_t sent) { return {.sent = sent, .answered = sent - lost}; }
+PingCount losing(std::size_t lost, std::size_t sent) {
+    return {.sent = sent, .answered = sent - lost, .gaps = lost};
+}
 
 // Five members, each of which has answered 21 of 21 pings.
 Observations counted_cluster() {
@@ -27,6 +29,14 @@ TEST_CASE("loss is a warning from four pings and one in ten", "[tools][doctor]")
     CHECK(finding.members == std::vector<std::string>{"n5"});
     CHECK(finding.problem ==
           "Pings from this host, or their answers, get lost: 4 of 40 to n5, and 0 of 84 to the others.");
+}
+
+TEST_CASE("a single gap, as from a restart, is no loss", "[tools][doctor]") {
+    Observations seen = counted_cluster();
+    seen.members[4].pings = {.sent = 28, .answered = 20, .gaps = 1};
+    CHECK(diagnose(seen).empty());
+    seen.members[4].pings.gaps = 2;
+    CHECK(only_finding(seen).kind == "loss");
 }
 
 TEST_CASE("one lossy member is told from a lossy network", "[tools][doctor]") {
@@ -73,6 +83,11 @@ TEST_CASE("heavy loss explains a silence, and moderate loss does not", "[tools][
                 path = {path.from, path.to, false, false, true};
         }
         kind = "one-way";
+    }
+    SECTION("the pings with its name") {
+        member.answers_packets = false;
+        member.is_other_node = true;
+        kind = "other-name";
     }
     SECTION("the last ping") {
         member.pace = Pace::stopped;

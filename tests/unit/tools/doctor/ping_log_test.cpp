@@ -41,6 +41,7 @@ TEST_CASE("late answers are no loss, and only the first is reported", "[tools][d
     CHECK(log.fastest_answer() == 1ms);
     CHECK(log.count().sent == 3);
     CHECK(log.count().lost() == 0);
+    CHECK(log.count().gaps == 0);
 }
 
 TEST_CASE("lost attempts do not pass for a delay", "[tools][doctor]") {
@@ -49,6 +50,9 @@ TEST_CASE("lost attempts do not pass for a delay", "[tools][doctor]") {
     CHECK(log.slowest_answer() == 2ms);
     CHECK(log.count().sent == 3);
     CHECK(log.count().lost() == 2);
+    CHECK(log.count().gaps == 1);
+    log.on_answer(ask_three_times(log)[1], Time(1001ms));
+    CHECK(log.count().gaps == 2);
 }
 
 TEST_CASE("the silence of a member that is starting or has stopped is no loss", "[tools][doctor]") {
