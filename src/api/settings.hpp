@@ -80,7 +80,8 @@ inline constexpr Setting<Config> of_node[] = {
      "restart may then count as a failure. An answer to any helper keeps the member alive"},
     {"Failure detection", "doubt_early_verdicts", &Config::doubt_early_verdicts, {},
      "Only suspect a member that another node declares dead without warning, as after a partition. It has no "
-     "effect with --detect-closed-ports or --unreachable-first"},
+     "effect with --unreachable-first. With --detect-closed-ports, it applies only if this node has just "
+     "suspected another member, or has just lost contact with the node that gave the verdict"},
     {"Failure detection", "unreachable_first", &Config::unreachable_first, {},
      "Mark a member that stops answering as unreachable instead of dead. This lasts until another node "
      "declares it dead, or the command force-leave declares that it has left",
