@@ -41,6 +41,13 @@ Bytes encode_indirect_ping(std::uint32_t seq_no, const SocketAddress& target, st
 
 }  // namespace
 
+Duration wait_after_attempt(std::uint32_t attempt, std::uint32_t attempts, Duration round_trip,
+                            Duration timeout) {
+    const Duration head_start = std::min(round_trip, timeout / 2);
+    const Duration interval = (timeout - head_start) / attempts;
+    return attempt == 0 ? head_start + interval : interval;
+}
+
 MemberPinger::MemberPinger(asio::io_context& io, const Settings& settings, const ObservedMember& member)
     : io_(io), settings_(settings), member_(member) {
     auto opened = PacketSocket::open(
@@ -126,17 +133,13 @@ asio::awaitable<bool> MemberPinger::ask(Question question) {
     waiting_[number] = &waiting;
     // With another transport than UDP, each packet can stall the member (probe/packet_socket.hpp).
     const std::uint32_t attempts = settings_.route.framing ? 1 : question.attempts;
-    // The first repetition waits for the usual round trip, so that a distant member gets none
-    // unless a packet is lost.
-    const int round_trips = question.answerer == Answerer::member ? 1 : 2;
-    const Duration usual = std::min(round_trips * log_.fastest_answer(), settings_.timeout / 2);
-    const Duration interval = (settings_.timeout - usual) / attempts;
+    const Duration round_trip = (question.answerer == Answerer::member ? 1 : 2) * log_.fastest_answer();
     for (std::uint32_t attempt = 0; attempt < attempts && !waiting.is_answered; ++attempt) {
         const std::uint32_t seq_no = log_.on_sent(number, std::chrono::steady_clock::now());
         // An error, for example that the packet is too large, counts as a lost packet.
         if (const auto packet = socket_->pack(question.message(seq_no)))
             socket_->send(*packet, member_.address);
-        waiting.timer.expires_after(attempt == 0 ? usual + interval : interval);
+        waiting.timer.expires_after(wait_after_attempt(attempt, attempts, round_trip, settings_.timeout));
         std::error_code canceled;
         co_await waiting.timer.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
     }

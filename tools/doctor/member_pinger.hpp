@@ -18,6 +18,12 @@
 
 namespace memberlist::tools {
 
+// How long to wait for an answer after an attempt; the first one has the number 0. The attempts
+// share `timeout`. The first also gets the usual `round_trip`, so that a distant member gets no
+// repetition unless a packet is lost.
+Duration wait_after_attempt(std::uint32_t attempt, std::uint32_t attempts, Duration round_trip,
+                            Duration timeout);
+
 class MemberPinger {
 public:
     struct Settings {

@@ -85,9 +85,18 @@ TEST_CASE("the log of pings forgets the oldest of too many questions", "[tools][
     CHECK(log.on_answer(sent[1], {}));
 }
 
+TEST_CASE("attempts share the timeout, and the first waits for a round trip", "[tools][doctor]") {
+    CHECK(wait_after_attempt(0, 16, 0ms, 2s) == 125ms);
+    CHECK(wait_after_attempt(0, 16, 400ms, 2s) == 500ms);
+    CHECK(wait_after_attempt(1, 16, 400ms, 2s) == 100ms);
+    CHECK(wait_after_attempt(0, 4, 3s, 2s) == 1250ms);
+    CHECK(wait_after_attempt(3, 4, 3s, 2s) == 250ms);
+}
+
 // A pinger, and a socket in the place of its member.
 struct SilentMember {
-    explicit SilentMember(Duration timeout) : pinger(io, {config, timeout, accusations}, member) {}
+    explicit SilentMember(Duration timeout, const transports::Route& route = {})
+        : pinger(io, {config, timeout, accusations, route}, member) {}
 
     static SocketAddress address_of(const asio::ip::udp::socket& socket) {
         return socket_address(socket.local_endpoint().address(), socket.local_endpoint().port());
@@ -132,6 +141,17 @@ TEST_CASE("the doctor repeats a ping before it gives up", "[tools][doctor][loopb
         silent.receive();
     }
     CHECK(silent.socket.available() == 0);
+}
+
+TEST_CASE("the doctor repeats no packet over a transport without UDP", "[tools][doctor][loopback]") {
+    SilentMember silent(16ms, {.framing = transports::Framing::dskit});
+    asio::co_spawn(silent.io, silent.pinger.ping("a"),
+                   [&](const std::exception_ptr&, bool) { silent.io.stop(); });
+    silent.io.run_for(test::patience);
+    // The log takes answers only to attempts that were sent.
+    PingLog log = silent.pinger.log();
+    CHECK_FALSE(log.on_answer(PingLog::attempts_max + 1, {}));
+    CHECK(log.on_answer(PingLog::attempts_max, {}));
 }
 
 }  // namespace

@@ -94,6 +94,23 @@ TEST_CASE("a refused connection and one that is reset are told apart from others
     CHECK(ask(io, address, test::patience).answer == StreamAnswer::refused);
 }
 
+#ifdef __linux__  // Other systems do not drop dials at a queue of this length.
+TEST_CASE("a lost dial does not pass for a blocked port", "[tools][doctor][loopback]") {
+    // The system repeats after a second. If this machine is too busy to dial in time, try again.
+    CHECK(test::eventually([] {
+        asio::io_context io;
+        asio::ip::tcp::acceptor acceptor(io, asio::ip::tcp::v4());
+        acceptor.bind({asio::ip::address_v4::loopback(), 0});
+        acceptor.listen(0);
+        asio::ip::tcp::socket filler(io);
+        filler.connect(acceptor.local_endpoint());
+        asio::steady_timer first_dial_is_lost(io, 50ms);
+        first_dial_is_lost.async_wait([&](std::error_code) { acceptor.accept(); });
+        return ask(io, acceptor.local_endpoint(), 800ms).answer == StreamAnswer::silent;
+    }));
+}
+#endif
+
 TEST_CASE("whatever else a peer does has a meaning", "[tools][doctor][loopback]") {
     CHECK(ask_peer(Bytes{}).answer == StreamAnswer::closed);
     CHECK(ask_peer(std::nullopt, 50ms).answer == StreamAnswer::silent);
