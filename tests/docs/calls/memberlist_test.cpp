@@ -104,6 +104,8 @@ TEST_CASE("a node starts from each of Go's default configurations", "[loopback]"
         Config config = Config::production(preset);
         config.bind_host = "127.0.0.1";
         config.bind_port = 0;
+        config.secret_key = to_bytes("sixteen letters!");
+        config.label = "shop";
         Memberlist node = Memberlist::create(config).value();
         CHECK(node.member_count() == 1);
         node.shutdown();
