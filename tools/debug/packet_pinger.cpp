@@ -1,6 +1,7 @@
 #include "debug/pinger.hpp"
 #include "probe/packet_socket.hpp"
 #include "probe/ping_padding.hpp"
+#include "probe/source_names.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {
@@ -28,7 +29,7 @@ public:
     void send(std::uint32_t seq_no, Duration) override {
         Bytes message;
         const SocketAddress own = socket_->address();
-        const wire::Source from{own.ip.wire_bytes(), own.port, source_name};
+        const wire::Source from{own.ip.wire_bytes(), own.port, ping_source_name};
         if (target_.via) {
             wire::encode(wire::IndirectPing{seq_no, target_.address.ip.wire_bytes(), target_.address.port,
                                             target_.node, true, from},

@@ -32,7 +32,9 @@ TextRow pair_row(const PairTotal& pair) {
 
 std::vector<std::string> pair_lines(const std::vector<PairTotal>& pairs) {
     if (pairs.empty())
-        return {"The capture has no ping between two members that can be read as a UDP packet."};
+        return {
+            "The capture has no ping between two members that can be read as a UDP packet.",
+            "If its packets are broken, leave out --pairs to see why; the key or the label may be missing."};
     std::vector<TextRow> rows{{"FROM", "TO", "PINGS", "UNANSWERED", "INDIRECT", "ACCUSATIONS"}};
     std::uint64_t healthy_pairs = 0;
     std::uint64_t healthy_pings = 0;

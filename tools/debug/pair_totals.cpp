@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "dissect/message_kinds.hpp"
+#include "probe/source_names.hpp"
 
 namespace memberlist::tools {
 
@@ -51,18 +52,20 @@ void PairTotals::add(const Arrival& arrival, const Layer& tree) {
     if (arrival.carrier != Carrier::udp) return;
     has_overflowed_ = std::max({pairs_.size(), routes_}) >= pairs_max_;
     if (has_overflowed_) return;
+    const auto [route, is_new] = routes_to_[arrival.to].try_emplace(arrival.from);
+    if (is_new) ++routes_;
+    // A packet that lacks a fragment comes long after its time, so it must not set the clock.
+    if (!is_whole(tree)) {
+        ++route->second;
+        return;
+    }
+
     now_ = std::chrono::duration_cast<Moment>(arrival.time.time_since_epoch());
     // The clock may also jump back, as between two captures in one file.
     while (!probes_.empty() && (probes_.size() >= open_probes_max ||
                                 abs(now_ - probes_.at(probes_in_order_.front()).begun) > answer_delay_max))
         judge_oldest_probe();
 
-    const auto [route, is_new] = routes_to_[arrival.to].try_emplace(arrival.from);
-    if (is_new) ++routes_;
-    if (!is_whole(tree)) {
-        route->second = now_;
-        return;
-    }
     for (const Layer* message : messages_of(tree)) {
         const auto is = [&](MessageType type) { return message->kind == kind_name(type); };
         if (is(MessageType::ping)) on_ping(arrival, *message);
@@ -82,8 +85,11 @@ void PairTotals::on_ping(const Arrival& packet, const Layer& ping) {
 }
 
 void PairTotals::on_indirect_ping(const Arrival& packet, const Layer& request) {
+    // Our tools ask for indirect pings without having missed an answer.
+    const std::string source = name_in(request, "SourceNode");
+    if (source == doctor_source_name || source == ping_source_name) return;
     if (std::exchange(probe_of_sender(packet, request).has_asked_others, true)) return;
-    const Member sender = member_at(packet.from, name_in(request, "SourceNode"));
+    const Member sender = member_at(packet.from, source);
     const Member target = member_at(address_in(request, "Target", "Port"), name_in(request, "Node"));
     ++pairs_[{sender, target}].indirect_requests;
 }
@@ -140,27 +146,25 @@ void PairTotals::judge_oldest_probe() {
     const bool is_answered = probe.has_asked_others
                                  ? std::ranges::find(probe.acked_by, target) != probe.acked_by.end()
                                  : !probe.acked_by.empty();
-    const auto* route = find_route(probe.way_back);
-    const bool may_be_unreadable = route != nullptr && *route >= probe.begun;
     if (is_answered) {
         ++probe.pinged->answered;
-    } else if (may_be_unreadable || now_ - probe.begun < silence_min) {
+    } else if (now_ - probe.begun < silence_min) {
         ++probe.pinged->unknown;
     } else {
         ++probe.pinged->silent;
     }
 }
 
-const std::optional<PairTotals::Moment>* PairTotals::find_route(const Route& route) const {
+std::optional<std::uint64_t> PairTotals::unreadable_on(const Route& route) const {
     const auto sources = routes_to_.find(route.second);
-    if (sources == routes_to_.end()) return nullptr;
+    if (sources == routes_to_.end()) return std::nullopt;
     const auto found = sources->second.find(route.first);
-    return found == sources->second.end() ? nullptr : &found->second;
+    return found == sources->second.end() ? std::nullopt : std::optional(found->second);
 }
 
 // A filter or an asymmetric route may hide the answers of one member, and show those of others.
 bool PairTotals::shows_way_back(const Pair& pair) const {
-    if (pair.answered > 0 || find_route(pair.way_back) != nullptr) return true;
+    if (pair.answered > 0 || unreadable_on(pair.way_back).has_value()) return true;
     // A member that is down sends nothing at all. It is enough then that the capture shows other
     // packets to the sender, and that the sender has missed an answer, too.
     return pair.indirect_requests > 0 && routes_to_.contains(pair.way_back.second);
@@ -180,8 +184,11 @@ std::vector<PairTotal> PairTotals::finish() {
     for (const auto& [members, pair] : pairs_) {
         PairTotal& total = by_names[{name_of(members.first), name_of(members.second)}];
         total.answered += pair.answered;
-        total.unknown += pair.unknown;
-        (shows_way_back(pair) ? total.unanswered : total.unknown) += pair.silent;
+        // Each packet on the way back that cannot be read may have been an answer.
+        const std::uint64_t unreadable = unreadable_on(pair.way_back).value_or(0);
+        const std::uint64_t excused = shows_way_back(pair) ? std::min(pair.silent, unreadable) : pair.silent;
+        total.unknown += pair.unknown + excused;
+        total.unanswered += pair.silent - excused;
         total.indirect_requests += pair.indirect_requests;
         total.accusations += pair.accusations;
     }

@@ -80,8 +80,8 @@ private:
     Probe& probe_of_sender(const Arrival& packet, const Layer& message);
     Member member_at(const SocketAddress& address, const std::string& name);
     void judge_oldest_probe();
-    // Returns the entry of `routes_to_`, or null if no packet took this route.
-    const std::optional<Moment>* find_route(const Route& route) const;
+    // How many packets on this route could not be read; absent if no packet took it.
+    std::optional<std::uint64_t> unreadable_on(const Route& route) const;
     bool shows_way_back(const Pair& pair) const;
     std::string name_of(const Member& member) const;
 
@@ -91,9 +91,9 @@ private:
     std::map<std::pair<Member, Member>, Pair> pairs_;  // never erased: probes point into it
     std::map<ProbeId, Probe> probes_;
     std::deque<ProbeId> probes_in_order_;
-    // Each route that a packet took, by destination and then source, with the time of its latest
-    // packet that could not be read.
-    std::map<SocketAddress, std::map<SocketAddress, std::optional<Moment>>> routes_to_;
+    // Each route that a packet took, by destination and then source, with the number of its packets
+    // that could not be read.
+    std::map<SocketAddress, std::map<SocketAddress, std::uint64_t>> routes_to_;
     std::size_t routes_ = 0;
     std::map<SocketAddress, std::string> names_;
     // For the address from which a member sends: the one at which it asks for answers. They differ

@@ -112,8 +112,9 @@ constexpr const char* pairs_help =
     "  INDIRECT     probes in which FROM asked other members to ping TO\n"
     "  ACCUSATIONS  incarnations of TO that FROM suspected or declared dead\n"
     "A ping without an answer is not judged if it lies in the last second of the capture, if the capture "
-    "does not show its way back, or if a packet on that way cannot be read. Packets that tcpdump reports as "
-    "dropped look like loss. Memory grows with the pairs, up to a million of them.\n"
+    "does not show its way back, or if a packet on that way cannot be read. Packets that the capture lacks "
+    "look like loss, such as the IPv6 fragments that a filter for a port drops. Memory grows with the pairs, "
+    "up to a million of them.\n"
     "\n"
     "With --json, each pair has a line, healthy or not: {\"event\": \"pair\", \"from\", \"to\", \"pings\", "
     "\"unanswered\", \"not_judged\", \"indirect_requests\", \"accusations\"}. The summary follows.";
@@ -135,7 +136,7 @@ Manual pcap_manual() {
             "FILE is a pcap or pcapng capture, as tcpdump and Wireshark write it, plain or gzipped. "
             "Frames may be Ethernet (with VLAN tags), Linux cooked, loopback or raw IP. IP fragments are "
             "joined, and these tunnels are opened: VXLAN (UDP ports 4789 and 8472), Geneve (6081) and "
-            "IP-in-IP. A tcpdump filter for a port drops tunnels and later fragments. Standard error says "
+            "IP-in-IP. A tcpdump filter for a port drops tunnels and fragments. Standard error says "
             "what was skipped, by protocol and port. A message that the capture has only in part is shown "
             "as far as it goes and marked as cut.\n"
             "\n"
@@ -153,7 +154,7 @@ Manual pcap_manual() {
             {"0  everything could be decoded",
              "1  something is broken or cut, the file is truncated, or the output could not be written",
              "2  the command line is invalid, the file is not a capture, or its link type is unsupported"},
-        .examples = {"tcpdump -i any -w gossip.pcap port 7946",
+        .examples = {"tcpdump -i any -w gossip.pcap",
                      "memberlist-debug-codec pcap gossip.pcap --keys-file keys --label blue",
                      "memberlist-debug-codec pcap gossip.pcap --pairs",
                      "memberlist-debug-codec pcap gossip.pcap --port 0 -v",

@@ -24,8 +24,6 @@ struct PingTarget {
     std::size_t packet_bytes = 0;  ///< Size to which direct pings are padded.
 };
 
-inline constexpr std::string_view source_name = "memberlist-debug-ping";
-
 class Pinger {
 public:
     virtual ~Pinger() = default;

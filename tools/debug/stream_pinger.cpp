@@ -1,5 +1,6 @@
 #include "debug/pinger.hpp"
 #include "probe/ping_padding.hpp"
+#include "probe/source_names.hpp"
 #include "probe/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
@@ -29,7 +30,8 @@ public:
 private:
     Bytes ping(std::uint32_t seq_no, const SocketAddress& own) const {
         Bytes message;
-        wire::encode(wire::Ping{seq_no, target_.node, {own.ip.wire_bytes(), own.port, source_name}}, message);
+        wire::encode(wire::Ping{seq_no, target_.node, {own.ip.wire_bytes(), own.port, ping_source_name}},
+                     message);
         return pad_ping(std::move(message), target_.packet_bytes, config_);
     }
 

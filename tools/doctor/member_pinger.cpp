@@ -6,6 +6,7 @@
 #include "base/overloaded.hpp"
 #include "probe/endpoints.hpp"
 #include "probe/ping_padding.hpp"
+#include "probe/source_names.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {
@@ -19,7 +20,7 @@ constexpr std::size_t name_bytes_max = 512;  // No member has a longer name.
 
 // The source of our pings. It has no address, so the answer goes to where the packet came from,
 // which also works behind address translation. Go needs the name if it has RequireNodeNames.
-constexpr wire::Source doctor{.address = {}, .port = 0, .name = "memberlist-doctor"};
+constexpr wire::Source doctor{.address = {}, .port = 0, .name = doctor_source_name};
 
 Bytes encode_ping(std::uint32_t seq_no, std::string_view node, const wire::Source& answer_to = doctor) {
     Bytes message;

@@ -167,6 +167,28 @@ TEST_CASE("a packet that cannot be read may be the answer to an earlier ping", "
     CHECK(capture.finish() == "a>b unanswered=1 unknown=1");
 }
 
+TEST_CASE("an answer that lacks a fragment counts, although it is decoded much later", "[tools][pairs]") {
+    Capture capture;
+    capture.gossip('b', 'a');
+    capture.ping('a', 'b', 1);
+    capture.pass(30s);
+    capture.ping('a', 'c', 2);
+    capture.now -= 30s;
+    capture.add('b', 'a', Bytes(60, 1));
+    capture.now += 30s;
+    capture.ack('c', 'a', 2);
+    CHECK(capture.finish() == "a>b unknown=1; a>c answered=1");
+}
+
+TEST_CASE("the indirect pings of our own tools are no sign of loss", "[tools][pairs]") {
+    Capture capture;
+    const std::string_view tool = GENERATE("memberlist-doctor", "memberlist-debug-ping");
+    const SocketAddress target = address_of('b');
+    capture.send('t', 'a',
+                 wire::IndirectPing{1, target.ip.wire_bytes(), target.port, "b", false, {{}, 0, tool}});
+    CHECK(capture.finish().empty());
+}
+
 TEST_CASE("helpers are asked once per probe, and their answer is not the target's", "[tools][pairs]") {
     Capture capture;
     for (const std::uint32_t number : {1U, 2U}) {
