@@ -107,7 +107,7 @@ TEST_CASE("a capture of two Go nodes is reported as broken without their key", "
     CHECK_THAT(run.out, Contains("19 packets of 2248 bytes, 3 streams of 418 bytes, 22 of them broken\n"));
 }
 
-TEST_CASE("--pairs prints totals in place of the packets of real Go nodes", "[tools][pcap]") {
+TEST_CASE("totals for pairs replace the packets of real Go nodes", "[tools][pcap]") {
     const auto text = run_codec({"pcap", capture, "--key", capture_key, "--pairs"});
     CHECK(text.code == 0);
     CHECK_THAT(text.out, Catch::StartsWith("2 healthy pairs with ") && Contains("0 of them broken") &&
