@@ -122,17 +122,22 @@ TEST_CASE(
     Fixture f;
     for (int i = 1; i < members; ++i) f.join("m" + std::to_string(i));
     f.leave_intent(1, "m1");  // a member that is leaving, too, needs the intent as well
+    while (f.core->stats().queued_intents > 0) REQUIRE(f.gossip() == 1);
     const LamportTime intent = f.core->stats().member_time;
+    const auto check_copies = [&] {
+        const std::vector<SendMessage> copies = f.sent();
+        CHECK(copies.size() == told);
+        // Older versions of Serf would gossip a copy with a later time for ever.
+        for (const SendMessage& copy : copies)
+            CHECK(decode_body<LeaveIntent>(BytesView(copy.message).subspan(1))->time == intent);
+    };
     f.core->leave(f.now);
-    CHECK(f.sent().size() == told);
-    CHECK(f.core->stats().queued_intents == 2);
+    check_copies();
+    CHECK(f.core->stats().queued_intents == 1);
     f.core->on_intent_sent(f.now, intent);
-    const std::vector<SendMessage> first = f.sent();
-    CHECK(first.size() == told);
-    for (const SendMessage& sent : first)
-        CHECK(decode_body<LeaveIntent>(BytesView(sent.message).subspan(1))->time > intent);
+    check_copies();
     f.pass(1s);
-    CHECK(f.sent().size() == told);
+    check_copies();
 }
 
 TEST_CASE("a silent leave is sent to nobody") {
