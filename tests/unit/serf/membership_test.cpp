@@ -140,6 +140,15 @@ TEST_CASE(
     check_copies();
 }
 
+TEST_CASE("a leave that we force on another member is only gossiped") {
+    Fixture f;
+    f.join("a");
+    f.join("b");
+    f.core->force_leave(f.now, "b", false);
+    CHECK(f.sent().empty());
+    CHECK(f.gossip() == 1);
+}
+
 TEST_CASE("a silent leave is sent to nobody") {
     Fixture f;
     f.join("a");
