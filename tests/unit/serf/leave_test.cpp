@@ -13,6 +13,56 @@ TEST_CASE("two leaves of a Serf node end together") {
     CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
 }
 
+TEST_CASE("a Serf node that has left announces no second leave") {
+    Network network;
+    auto nodes = cluster(network, 3);
+    REQUIRE(nodes[0].serf.leave());
+    const LamportTime time = nodes[1].serf.stats().member_time;
+    CHECK(nodes[0].serf.leave());
+    network.run_for(1s);
+    // Older versions of Serf would gossip an intent with a later time for ever.
+    CHECK(nodes[1].serf.stats().member_time == time);
+    CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
+}
+
+TEST_CASE("a Serf node that has returned can leave again") {
+    Network network;
+    auto nodes = cluster(network, 3);
+    REQUIRE(nodes[0].serf.leave());
+    SECTION("it has joined") { REQUIRE(nodes[0].serf.join({"n1"})); }
+    SECTION("only its memberlist has joined") {
+        REQUIRE(Memberlist(nodes[0].serf.memberlist()).join({"n1"}));
+    }
+    network.run_for(5s);
+    REQUIRE(status_of(nodes[1], "n0") != MemberStatus::left);
+    CHECK(nodes[0].serf.leave());
+    CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
+}
+
+TEST_CASE("a Serf node can leave again while its return has only begun") {
+    Network network;
+    auto nodes = cluster(network, 3);
+    REQUIRE(nodes[0].serf.leave());
+    const auto ignore = [](std::error_code, const JoinSummary&) {};
+    SECTION("it joins") { nodes[0].serf.start_join({"n1"}, no_timeout, ignore); }
+    SECTION("only its memberlist joins") {
+        Memberlist(nodes[0].serf.memberlist()).start_join({"n1"}, no_timeout, ignore);
+    }
+    CHECK(nodes[0].serf.leave());
+    network.run_for(1min);
+    CHECK(status_of(nodes[0], "n0") != MemberStatus::alive);
+    CHECK(status_of(nodes[1], "n0") != MemberStatus::alive);
+}
+
+TEST_CASE("a Serf node whose memberlist has left still announces its leave") {
+    Network network;
+    auto nodes = cluster(network, 3);
+    REQUIRE(Memberlist(nodes[0].serf.memberlist()).leave());
+    REQUIRE(status_of(nodes[1], "n0") == MemberStatus::failed);
+    CHECK(nodes[0].serf.leave());
+    CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
+}
+
 TEST_CASE("a Serf node that joins while it announces its leave stays a member") {
     Network network;
     auto nodes = cluster(network, 3);

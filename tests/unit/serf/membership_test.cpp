@@ -158,6 +158,27 @@ TEST_CASE("a silent leave is sent to nobody") {
     CHECK(f.sent().empty());
 }
 
+TEST_CASE("after a finished leave, only a join makes the next leave send an intent") {
+    Fixture f;
+    f.join("a");
+    f.core->leave(f.now);
+    f.core->on_intent_sent(f.now, f.core->stats().member_time - 1);
+    f.pass(1s);
+    // If the leave has overtaken our return, we end as failed.
+    if (GENERATE(false, true)) f.join("us");
+    f.lose("us");
+    f.core->on_node_left(f.now);
+    f.pass(10s);
+    REQUIRE(take<LeaveOver>(f).size() == 1);
+
+    const bool joins = GENERATE(false, true);
+    if (joins) f.core->begin_join();
+    const LamportTime time = f.core->stats().member_time;
+    f.core->leave(f.now);
+    CHECK(f.core->stats().member_time == (joins ? time + 1 : time));
+    CHECK(take<LeaveNode>(f).size() == (joins ? 0U : 1U));
+}
+
 TEST_CASE("a leave sends one intent, and goes on only when that one has been sent") {
     Fixture f;
     f.join("a");
