@@ -43,7 +43,7 @@ TEST_CASE("a generated key is new each time, and can be read back from its text"
     REQUIRE(key);
     CHECK(key->size() == 32);
     CHECK(*generate_key() != *key);
-    CHECK(parse_key(" " + to_base64(*key) + "\n").value() == *key);
+    CHECK(parse_key(std::string(" ").append(to_base64(*key)).append("\n")).value() == *key);
 }
 
 TEST_CASE("only 16, 24 and 32 bytes make a key", "[security][keyring]") {
