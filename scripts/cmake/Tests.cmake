@@ -41,6 +41,12 @@ function(memberlist_test_options target)
     if(sanitized AND NOT target MATCHES "^unit_(base|msgpack|wire|frame)$|^precompiled_tests_ubsan$")
         target_compile_options(${target} PRIVATE -fno-sanitize=undefined)
     endif()
+    # With -O3, GCC 12 assumes impossible sizes inside std::string and std::vector, even for
+    # `name = "a"`.
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12[.]")
+        target_compile_options(${target} PRIVATE
+            "$<$<CONFIG:Release>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread>")
+    endif()
 endfunction()
 
 # memberlist_test_program(TARGET SOURCES...): builds a program of Catch2 tests.
