@@ -1,13 +1,14 @@
-// The library's version. A program written for an earlier version works with this one: names are
-// added and deprecated, but never removed, renamed or renumbered. Rebuild it for a new minor
-// version, because the binary interface may differ.
+// The library's version. A program that follows the manual of 0.9.0 or a later release keeps
+// working: a name that the manual shows changes only where users gain, and the changelog then gives
+// the step to take. Stored data opens whole in every later release. Rebuild your program for a new
+// minor version, because the binary interface may differ. See docs/compatibility.md.
 //
 // This file is the only place that defines the version; CMake, the package files and the programs
 // read it from here.
 #pragma once
 
 #define MEMBERLIST_VERSION_MAJOR 0  ///< Rises with milestones.
-#define MEMBERLIST_VERSION_MINOR 9  ///< Rises with additions and deprecations.
+#define MEMBERLIST_VERSION_MINOR 9  ///< Rises with additions and changes of the interface.
 #define MEMBERLIST_VERSION_PATCH 0  ///< Rises with releases that have only fixes.
 
 // Turns a number into a string literal.
