@@ -49,11 +49,12 @@ struct Clock {
         static_cast<void>(ring);
         return false;
     }
-    // Returns the wall-clock time, which log records carry. The numbers of a node's broadcasts on
-    // topics are derived from this time, too, so it must be within a day of the other nodes'
-    // clocks. topic.hpp describes what happens if the clock has gone back after a restart. Times
-    // before 1970 count as 1970. Called on the node's thread, and by Memberlist::create() on the
-    // thread that called create(). Must not throw or call the node.
+    // Returns the wall-clock time, which log records carry, and from which an absent
+    // Config::first_incarnation comes. The numbers of a node's broadcasts on topics are derived
+    // from this time, too, so it must be within a day of the other nodes' clocks. topic.hpp
+    // describes what happens if the clock has gone back after a restart. Times before 1970 count as
+    // 1970. Called on the node's thread, and by Memberlist::create() on the thread that called
+    // create(). Must not throw or call the node.
     virtual std::chrono::system_clock::time_point time_of_day() { return std::chrono::system_clock::now(); }
 };
 

@@ -125,12 +125,12 @@ struct NodeLimits {
     /// refute it, so the nodes without the limit consider it dead until they forget it
     /// (`gossip_to_the_dead_time`).
     ///
-    /// A restarted member can also be shut out until the others have forgotten its previous
-    /// process. If its incarnation is too far above the one they know, they ignore the member. If
-    /// it is too far below, the member ignores what they say about its previous process, and so
-    /// never learns which incarnation it has to exceed. incarnation_from_clock() counts seconds, so
-    /// the new incarnation is too far above the old one if the previous start was more than
-    /// `incarnation_jump` seconds ago.
+    /// With this limit, a node without a Config::first_incarnation starts at 1, because the clock
+    /// would take it too far ahead of its previous process. A restarted member can still be shut
+    /// out until the others have forgotten that process. If its incarnation is too far above the
+    /// one they know, they ignore the member. If it is too far below, as at its first start with
+    /// this limit, the member ignores what they say about its previous process, and so never learns
+    /// which incarnation it has to exceed.
     std::uint32_t incarnation_jump = 0;
     /// The largest packet that a Config::transport may deliver; 65535 to 32 MiB. A compressed
     /// packet may expand to this size, or to 256 KiB if that is more. Above 65535, Config::relay

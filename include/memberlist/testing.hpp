@@ -65,9 +65,9 @@ public:
     // Creates a node, as Memberlist::create() does. Its address is Config::advertise or, if absent,
     // the next unused one from 10.0.0.1 on. A port that is absent or 0 becomes bind_port, or 7946
     // if that is 0, too. bind_host is ignored. If random_seed is absent, the network chooses it.
-    // A first_incarnation from Config::production() or own_cluster() is taken from time_of_day()
-    // instead of the system's clock. Config::on_event receives the node's first events once time
-    // passes.
+    // An absent first_incarnation comes from time_of_day() instead of the system's clock, and rises
+    // with each start under the same name, even within a second. Config::on_event receives the
+    // node's first events once time passes.
     // Errors:
     // - `bind_failed`: another node has the address.
     // - `invalid_argument`: as for Memberlist::create(), or clock, entropy, resolver or transport

@@ -137,7 +137,7 @@ using RequestHandler = NodeCallback<TopicRequest>;
 /// MessageHandler apply. Restarts are noticed only for C++ members to which this node has sent a
 /// message or request since the handler was registered, other than with SendMode::packet. The node
 /// notices a restart when it next connects to the member, which it also does when the member's
-/// incarnation rises (Config::production()).
+/// incarnation rises (Config::first_incarnation).
 using RestartHandler = NodeCallback<Node>;
 
 }  // namespace memberlist

@@ -25,9 +25,9 @@ Result<void> check_length(std::string_view field, std::string_view value, Settin
                          bytes.to_string(setting_number) + " bytes long");
 }
 
-Result<void> check_incarnation(std::uint32_t first) {
-    if (first >= 1 && first <= first_incarnation_max) return {};
-    return wrong_setting("first_incarnation", text(first), "1 to " + text(first_incarnation_max));
+Result<void> check_incarnation(std::optional<std::uint32_t> first) {
+    if (!first || (*first >= 1 && *first <= first_incarnation_max)) return {};
+    return wrong_setting("first_incarnation", text(*first), "1 to " + text(first_incarnation_max));
 }
 
 // Checks that our leave message, which carries the name twice, fits a packet. Otherwise the node
@@ -182,9 +182,6 @@ Config Config::own_cluster(std::string label, Bytes key, Config base) {
 
 Config Config::production(Config base) {
     if (base.name.empty()) base.name = os::host_name();
-    const auto now = base.clock != nullptr ? base.clock->time_of_day() : std::chrono::system_clock::now();
-    base.first_incarnation = incarnation_from_clock(now);
-    if (base.clock == nullptr) base.incarnation_of_system_clock = base.first_incarnation;
     return base;
 }
 

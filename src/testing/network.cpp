@@ -1,5 +1,6 @@
 #include "memberlist/testing.hpp"
 
+#include <algorithm>
 #include <array>
 #include <sstream>
 #include <stdexcept>
@@ -114,12 +115,21 @@ public:
                                                  static_cast<std::uint8_t>(number)};
         return {.ip = *IpAddress::from_bytes(octets), .port = port, .scope_id = 0};
     }
+    // A test can restart a node without letting time pass, so the clock alone may not have risen.
+    std::uint32_t next_incarnation(const std::string& name) {
+        std::uint32_t& last = first_incarnations[name];
+        last =
+            std::max(incarnation_from_clock(world->time_of_day()), std::min(last + 1, first_incarnation_max));
+        return last;
+    }
 
     std::shared_ptr<VirtualWorld> world;
     Rng seeds;
     // The nodes' Config::entropy, from which messaging and tables draw their keys.
     std::shared_ptr<Entropy> entropy;
     std::map<std::string, sim::HostId> hosts;
+    // The last result of next_incarnation() for each name.
+    std::map<std::string, std::uint32_t> first_incarnations;
     std::uint32_t last_address = 0;
 };
 
@@ -128,8 +138,8 @@ Network::Network(std::uint64_t seed) : impl_(std::make_shared<Impl>(seed)) {}
 Result<Memberlist> Network::create(Config config) {
     if (auto checked = check_capabilities(config); !checked) return checked.error();
     if (!config.random_seed) config.random_seed = impl_->seeds.next();
-    if (config.first_incarnation == config.incarnation_of_system_clock)
-        config.first_incarnation = incarnation_from_clock(time_of_day());
+    if (!config.first_incarnation && config.limits.incarnation_jump == 0)
+        config.first_incarnation = impl_->next_incarnation(config.name);
     config.clock = std::make_shared<VirtualClock>(impl_->world);
     config.entropy = impl_->entropy;
     const std::string name = config.name;
