@@ -279,8 +279,8 @@ void diagnose_incarnation(const ObservedMember& member, const Opinions& opinion,
             shown(viewer->name) + " lists " + shown(member) + " at incarnation " +
                 std::to_string(theirs.incarnation) + ", but the member itself is still at " + now + ".",
             "Other members ignore its updates until its incarnation is higher than the one that they list. "
-            "Check that their packets reach it. With --incarnation clock, nodes restart with a higher "
-            "incarnation."));
+            "Check that their packets reach it. Go nodes restart at incarnation 1. C++ nodes take theirs "
+            "from the clock by default, so check that it has not gone back."));
         return;
     }
 }

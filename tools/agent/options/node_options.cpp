@@ -47,6 +47,12 @@ Result<std::uint64_t> parse_random_seed(const std::string& text) {
     return parse_number_in({0, UINT64_MAX}, text);
 }
 
+OptionValue takes_incarnation() {
+    OptionValue value = takes("NUMBER|clock", parse_incarnation, &Config::first_incarnation);
+    value.usual = "clock";  // what the library makes of an absent value
+    return value;
+}
+
 }  // namespace
 
 // clang-format off
@@ -97,8 +103,8 @@ OptionRows node_options() {
          {.is_common = true, .excludes = {"--encrypt"}}},
         {"Encryption", "--own-cluster", {"", use_own_cluster},
          "Promise that no other cluster has this --label and key, so that members reunite after a partition. "
-         "It implies --has-own-key true, --doubt-early-verdicts true, --dead-node-reclaim-time 1s and "
-         "--incarnation clock. Never use it in another program's cluster", {.excludes = {"--consul"}}},
+         "It implies --has-own-key true, --doubt-early-verdicts true and --dead-node-reclaim-time 1s. Never "
+         "use it in another program's cluster", {.excludes = {"--consul"}}},
 
         // The next three options exclude --serf, because Serf uses the metadata for its tags, and
         // relays its messages itself.
@@ -128,10 +134,10 @@ OptionRows node_options() {
         {"Failure detection", "--random-seed", takes("NUMBER", parse_random_seed, &Config::random_seed),
          "Seed for the protocol's random choices. By default, they are unpredictable"},
 
-        {"Joining and leaving", "--incarnation,--first-incarnation",
-         takes("NUMBER|clock", parse_incarnation, &Config::first_incarnation),
+        {"Joining and leaving", "--incarnation,--first-incarnation", takes_incarnation(),
          "First incarnation number. The word clock derives it from the time, so that it is higher than in "
-         "earlier runs and other nodes accept a restarted node at once"},
+         "earlier runs and other nodes accept a restarted node at once. With --limits-incarnation-jump, a "
+         "node without this option starts at 1"},
         {"Joining and leaving", "--leave-on-terminate",
          takes("BOOL", parse_bool, &Options::leaves_on_terminate),
          "Leave the cluster on SIGTERM. Use false to stop silently, as for a restart"},

@@ -47,7 +47,6 @@ Result<void> complete_own_cluster(Options& options) {
     for (const Setting<Config>& row : settings::of_node) {
         if (!options.is_given(row.name)) row.set(config, row.get(preset));
     }
-    if (!options.is_given("first_incarnation")) config.first_incarnation = preset.first_incarnation;
     return {};
 }
 

@@ -81,14 +81,27 @@ TEST_CASE("the option --own-cluster needs a label and a key, and yields to other
     CHECK(is_refused({"--own-cluster", "--label", "shop"}));
     const Options own = parsed({"--own-cluster", "--label", "shop", key, "--profile", "fast"});
     CHECK(own.config.has_own_key);
-    CHECK(own.config.first_incarnation > 1);
+    CHECK_FALSE(own.config.first_incarnation.has_value());
     CHECK(own.config.dead_node_reclaim_time == std::chrono::seconds(1));
     CHECK(own.config.probe_interval == std::chrono::milliseconds(200));
     CHECK_FALSE(parsed({"--own-cluster", "--label", "shop", key, "--has-own-key=false"}).config.has_own_key);
     const Options changed = parsed(
         {"--dead-node-reclaim-time", "0", "--incarnation", "5", "--own-cluster", "--label", "shop", key});
     CHECK(changed.config.dead_node_reclaim_time == Duration::zero());
-    CHECK(changed.config.first_incarnation == 5);
+    CHECK(changed.config.first_incarnation == 5U);
+}
+
+TEST_CASE("the agent leaves its incarnation to the clock, unless it is given one", "[tools][options]") {
+    CHECK_FALSE(parsed({}).config.first_incarnation.has_value());
+    CHECK_FALSE(parsed({"--serf"}).config.first_incarnation.has_value());
+    CHECK_FALSE(parsed({"--serf-defaults"}).config.first_incarnation.has_value());
+    CHECK(parsed({"--incarnation", "1"}).config.first_incarnation == 1U);
+}
+
+TEST_CASE("the option --incarnation clock holds even with a limit on jumps", "[tools][options]") {
+    const std::uint32_t before = incarnation_from_clock(std::chrono::system_clock::now());
+    const Options options = parsed({"--incarnation", "clock", "--limits-incarnation-jump", "1024"});
+    CHECK(options.config.first_incarnation.value() >= before);
 }
 
 TEST_CASE("the option --relay has no default, and is not for Serf", "[tools][options]") {

@@ -139,8 +139,7 @@ TEST_CASE("every plain field of the library's configurations has an option", "[t
         if (field != "node") fields.push_back(field);
     }
     CHECK(fields.size() >= 77);
-    std::erase(fields, "metric_labels");                // the agent's MetricsSink ignores labels
-    std::erase(fields, "incarnation_of_system_clock");  // a note for testing::Network
+    std::erase(fields, "metric_labels");  // the agent's MetricsSink ignores labels
     for (const std::string& field : fields) {
         INFO(field << " needs a row in src/api/settings.hpp, src/serf/settings.hpp or tools/agent/options");
         CHECK(app.get_option_no_throw(flag_of(irregular.contains(field) ? irregular.at(field) : field)));
