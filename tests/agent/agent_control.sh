@@ -32,10 +32,10 @@ expect "a command without an answer does not ask whether the agent runs" 1 "did 
 expect "without an agent, a command says so" 1 "no running agent.*--control PATH" "$program" members
 key=$("$program" keygen)
 report "keygen prints 32 bytes in base64" "$([[ $(base64 -d <<<"$key" | wc -c) == 32 ]] || echo "$key")"
-MEMBERLIST_ENCRYPT=$key start_node a --meta "role=db"
+MEMBERLIST_ENCRYPT=$key start_node a --meta "role=db" --incarnation 7
 socket=$sockets/agent-${address[a]##*:}.sock
 report "only its user may use the socket" "$([[ $(stat -c %a "$socket") == 600 && $(stat -c %a "$sockets") == 700 ]] || ls -la "$sockets")"
-expect "members as a table" 0 "^a +${address[a]} +alive +1 +2 .*\"role=db\"$" "$program" members
+expect "members as a table" 0 "^a +${address[a]} +alive +7 +2 .*\"role=db\"$" "$program" members
 expect "members as JSON" 0 '^\{"members":\[\{"name":"a",.*"state":"alive",.*"meta":"role=db"\}\]\}$' "$program" members --json
 expect "one member" 0 "^a " "$program" members a
 expect "a member that there is not" 1 "no member is called 'nobody'" "$program" members nobody

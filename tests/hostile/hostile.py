@@ -192,6 +192,9 @@ def run_together(attacks_of_one, group, options, folder):
     if options.counts:
         at = arguments.index("--profile") if "--profile" in arguments else len(arguments)
         arguments[at:at + 2] = ["--profile", group.counts_profile]
+    if options.program == "memberlist-agent":
+        # As in Go. The attacks forge small incarnations, which an agent would ignore as old.
+        arguments += ["--incarnation", "1"]
     has_limit = not options.counts and options.address_space and options.program == "memberlist-agent"
     limits = group.limits + ([f"--as={options.address_space * MIB}"] if has_limit else [])
     cluster = live.Cluster(options.bin / options.program, folder, *arguments, limits=limits)

@@ -177,6 +177,8 @@ private:
         config.seeds = {"n0", "n1", "n2", "n3"};
         config.seed_rejoin_interval = 10s;
         config.compression = compression_;
+        // These restart as Go does, so that no higher incarnation reveals it.
+        if (place % 2 == 1) config.first_incarnation = 1;
         add_handlers(config, places_.at(place));
         places_.at(place) = {runs_.size(), state};
         runs_.push_back(network_.create(config).value());

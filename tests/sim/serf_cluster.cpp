@@ -78,6 +78,8 @@ private:
         config.node.name = inhabitant.name;
         config.node.log = nullptr;
         config.node.advertise = inhabitant.address;
+        // These restart as Go does, so that no higher incarnation reveals it.
+        if (inhabitant.name.back() % 2 == 1) config.node.first_incarnation = 1;
         if (inhabitants_.size() > 1) config.node.seeds = {"n0", "n1", "n2"};
         const auto reports = std::make_shared<Reports>();
         config.on_event = [this, reports, observer = inhabitant.name](const Event& event) {

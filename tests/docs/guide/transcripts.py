@@ -55,7 +55,7 @@ LOOKS = re.compile(r"(cat|grep|tail|curl -s|memberlist-agent (members|stats|keys
 # It fails without effect until the agent lists the receiver.
 SENDS = re.compile(r"memberlist-agent send ")
 SECONDS = 60
-VARIES = [(r"(?<=alive) +\d+\b", " INCARNATION"),  # higher after a refutation
+VARIES = [(r"(?<=alive) +\d+\b", " INCARNATION"),  # comes from the clock
           (r"\bmembers=\d+", "MEMBERS"),  # members come in any order
           (r"\d{4}/\d\d/\d\d", "DATE"), (r"\d\d:\d\d:\d\d(\.\d+)?", "TIME"), (r"\b[0-9a-f]{16}\b", "FINGERPRINT"),
           (r"[\w+/]{43}=", "KEY"), (r"\b\d+m\d+\.\d+s\b", "TIME USED"),

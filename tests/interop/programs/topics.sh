@@ -42,7 +42,7 @@ await_more() {
 # start_quiet, stop_quiet: return when both receivers have reported it.
 start_quiet() {
     local before=("$(count cpp-1 join)" "$(count go-1 join)")
-    start quiet "$bin/memberlist-agent" --name quiet --incarnation clock --bind 127.0.0.1:0 --join "${address[go-1]}" \
+    start quiet "$bin/memberlist-agent" --name quiet --bind 127.0.0.1:0 --join "${address[go-1]}" \
         --events json
     await_more join "${before[@]}"
 }

@@ -91,6 +91,7 @@ struct World {
     TimePoint began = network.now();
     std::shared_ptr<Traffic> traffic = std::make_shared<Traffic>();
     std::ostringstream observations{};
+    std::set<std::string> started{};  // the names of all nodes so far
 };
 
 struct Gossip final : Delegate {
@@ -148,11 +149,13 @@ private:
         if (start.key != 0) config.secret_key = Bytes(16, static_cast<std::uint8_t>(start.key));
         // Each cluster of a script has its own key. Serf nodes assume that unless told otherwise.
         config.has_own_key = start.key != 0 && !world_.settings.has_serf;
-        if (world_.settings.is_own_cluster) {
+        // Go starts at 1, and a larger number would lengthen each message about the node. A restart
+        // keeps our default.
+        const bool is_first_start = world_.started.insert(name_).second;
+        if (world_.settings.is_own_cluster)
             config = Config::own_cluster(own_label, config.secret_key, config);
-            // The preset has read the real clock.
-            config.first_incarnation = incarnation_from_clock(world_.network.time_of_day());
-        }
+        else if (is_first_start)
+            config.first_incarnation = 1;
         return config;
     }
 

@@ -10,6 +10,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
+struct CalendarClock final : Clock {
+    TimePoint now() override { return {}; }
+    std::chrono::system_clock::time_point time_of_day() override { return time; }
+    std::chrono::system_clock::time_point time;
+};
+
+std::uint32_t first_incarnation_of(const Config& config) {
+    return api::to_engine_config(config).value().endpoint.local.first_incarnation;
+}
+
 Config valid_config() {
     Config config = Config::lan();
     config.name = "a";
@@ -234,6 +244,35 @@ TEST_CASE("an incarnation from the clock counts seconds since 2024 and leaves he
     CHECK(incarnation_from_clock(sys_days(year(2026) / January / 1)) == 731 * 86'400);
     CHECK(incarnation_from_clock(sys_days(year(2100) / January / 1)) == first_incarnation_max);
     CHECK(first_incarnation_max < core::SwimConfig{}.accusation_incarnation_max - 0x7000'0000);
+}
+
+TEST_CASE("an absent first incarnation comes from the system's clock") {
+    const std::uint32_t before = incarnation_from_clock(std::chrono::system_clock::now());
+    CHECK(first_incarnation_of(valid_config()) >= before);
+}
+
+TEST_CASE("an absent first incarnation comes from Config::clock, anew for each node") {
+    using namespace std::chrono;
+    const auto clock = std::make_shared<CalendarClock>();
+    Config config = valid_config();
+    config.clock = clock;
+    config = Config::production(config);
+    CHECK(first_incarnation_of(config) == 1);  // in 1970
+    clock->time = sys_days(year(2024) / January / 1) + 90s;
+    CHECK(first_incarnation_of(config) == 90);
+    clock->time += 1s;
+    CHECK(first_incarnation_of(config) == 91);
+}
+
+TEST_CASE("a given first incarnation is kept, and with a limit on jumps an absent one is 1") {
+    Config config = valid_config();
+    config.first_incarnation = 1;
+    CHECK(first_incarnation_of(Config::production(config)) == 1);
+    config = Config::production(valid_config());
+    config.limits.incarnation_jump = 1'024;
+    CHECK(first_incarnation_of(config) == 1);
+    config.first_incarnation = 77;
+    CHECK(first_incarnation_of(config) == 77);
 }
 
 TEST_CASE("configured settings are passed on to the layers below") {

@@ -38,6 +38,10 @@ TEST_CASE("the presets differ in the same settings and values as Go's") {
     check_field<Duration>("gossip_to_the_dead_time", &Config::gossip_to_the_dead_time, 30s, 60s, 15s);
 }
 
+TEST_CASE("the presets leave the first incarnation to the clock") {
+    check_field<std::optional<std::uint32_t>>("first_incarnation", &Config::first_incarnation, std::nullopt);
+}
+
 TEST_CASE("the presets share the same common values as Go's") {
     check_field<std::string>("label", &Config::label, "");
     check_field("skip_inbound_label_check", &Config::skip_inbound_label_check, false);
@@ -59,7 +63,6 @@ TEST_CASE("the presets share the same common values as Go's") {
     check_field<Duration>("dead_node_reclaim_time", &Config::dead_node_reclaim_time, 0s);
     check_field("require_node_names", &Config::require_node_names, false);
     check_field<Duration>("queue_check_interval", &Config::queue_check_interval, 30s);
-    check_field<std::uint32_t>("first_incarnation", &Config::first_incarnation, 1);
     for (const Config& config : {Config::lan(), Config::wan(), Config::local()}) {
         CHECK_FALSE(config.advertise.has_value());
         CHECK_FALSE(config.allowed_networks.has_value());

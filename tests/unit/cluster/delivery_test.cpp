@@ -271,7 +271,8 @@ TEST_CASE_METHOD(Pair, "a quick restart is reported, and ends open calls") {
     network.run_for(3s);
     Config config = test::named("n1");
     config.advertise = b.bound_address();
-    if (!is_open) config.first_incarnation = 100;
+    // An open call must reveal the restart even if the incarnation does not.
+    if (is_open) config.first_incarnation = b.local_node().incarnation;
     const auto events = a.stats().events;
     b.shutdown();
     b = network.create(config).value();

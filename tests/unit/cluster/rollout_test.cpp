@@ -29,7 +29,6 @@ struct Service {
     Memberlist& start(int place, const std::string& label = "shop", std::uint8_t key = 1) {
         if (nodes.contains(place)) nodes.at(place).shutdown();
         Config config = Config::own_cluster(label, Bytes(16, key));
-        config.first_incarnation = incarnation_from_clock(network.time_of_day());
         config.name = name_of(place);
         config.advertise = SocketAddress::parse(address_of(place)).value();
         config.seeds = seed_addresses;

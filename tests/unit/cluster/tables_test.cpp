@@ -30,6 +30,8 @@ struct Holders {
     void restart(std::size_t index, const std::string& seed = "n0") {
         Config config = named("n" + std::to_string(index));
         config.advertise = nodes.at(index).bound_address();
+        // The harder case: no higher incarnation tells the others of the restart.
+        config.first_incarnation = nodes.at(index).local_node().incarnation;
         nodes.at(index).shutdown();
         nodes.at(index) = network.create(config).value();
         REQUIRE(nodes.at(index).join({seed}));

@@ -87,11 +87,11 @@ TEST_CASE("TestCreate", "[net]") {
 
 TEST_CASE("a node starts with the incarnation that it is given", "[net]") {
     Config config = quick_config("a");
-    config.first_incarnation = incarnation_from_clock(std::chrono::system_clock::now());
+    config.first_incarnation = 77;
     LoopbackNode a(config), b("b");
-    CHECK(a->local_node().incarnation == config.first_incarnation);
+    CHECK(a->local_node().incarnation == 77);
     REQUIRE(b->join({a.address()}));
-    CHECK(b.find("a").incarnation == config.first_incarnation);
+    CHECK(b.find("a").incarnation == 77);
 }
 
 TEST_CASE("if node names are required, nothing is sent to a node without one", "[net]") {

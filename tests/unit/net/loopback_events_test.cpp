@@ -129,7 +129,7 @@ TEST_CASE("members are found by name, with their state, until they are gone", "[
     REQUIRE(a->find_node("b"));
     CHECK(a->find_node("b")->address == b->local_node().address);
     CHECK(a->find_node("b")->state_changed != TimePoint{});
-    CHECK(a->find_node("b")->incarnation == 1);
+    CHECK(a->find_node("b")->incarnation == b->local_node().incarnation);
     CHECK(a->is_alive("b"));
     const Members members = a->snapshot();
     CHECK(members.size() == 2);
