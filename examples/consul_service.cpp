@@ -38,7 +38,6 @@ int main(int argc, char** argv) try {
     const auto address = memberlist::SocketAddress::parse(argv[2]).value();
     serf::Config config =
         serf::consul_config({.datacenter = "dc1", .node_id = argv[3], .build = "1.14.11"}).value();
-    config.node = memberlist::Config::production(config.node);
     config.node.name = argv[1];
     config.node.bind_host = address.ip.to_string();
     config.node.bind_port = address.port;

@@ -33,7 +33,6 @@ int main(int argc, char** argv) try {
     const auto address = memberlist::SocketAddress::parse(argv[2]).value();  // throws on an error
 
     serf::Config config = serf::Config::lan();  // Serf's default profile; or wan(), local()
-    config.node = memberlist::Config::production(config.node);
     config.node.name = argv[1];
     config.node.bind_host = address.ip.to_string();
     config.node.bind_port = address.port;

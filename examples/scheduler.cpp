@@ -91,7 +91,6 @@ int main(int argc, char** argv) try {
     // --- starting ---
     serf::EventChannel events;
     serf::Config config = serf::Config::lan();
-    config.node = memberlist::Config::production(config.node);
     config.node.name = name;
     config.node.bind_host = address.ip.to_string();
     config.node.bind_port = address.port;

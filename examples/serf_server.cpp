@@ -112,7 +112,6 @@ int main(int argc, char** argv) try {
     const auto clients = memberlist::SocketAddress::parse(argv[3]).value();
 
     serf::Config config = serf::Config::lan();
-    config.node = memberlist::Config::production(config.node);
     config.node.name = argv[1];
     config.node.bind_host = gossip.ip.to_string();
     config.node.bind_port = gossip.port;

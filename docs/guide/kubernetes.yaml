@@ -37,7 +37,6 @@ spec:
         - --name=$(POD_NAME)
         - --bind=$(POD_IP)
         - --join=gossip
-        - --incarnation=clock
         - --has-own-key=true  # no other cluster may have the key in gossip-keys
         - --doubt-early-verdicts=true
         - --dead-node-reclaim-time=1s
