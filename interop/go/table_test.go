@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -162,6 +163,26 @@ func TestLimitsRefuseWritesAndReportMissingMaps(t *testing.T) {
 		w.ok(c.Set("1", "v"))
 		w.ok(c.Set("1", "w"))
 		w.fails(c.Set("2", "v"), ErrLimit)
+	})
+}
+
+func TestDefaultLimitsAndBadCallsFailWithTheirErrors(t *testing.T) {
+	simulate(t, func(w *network) {
+		n := w.start("a", Options{})
+		for valueBytes, entries := range map[int]int{1: 10_000, 64 << 10: 127, 64<<10 + 1: 0} {
+			table, err := n.Table(strconv.Itoa(valueBytes))
+			w.ok(err)
+			value := strings.Repeat("v", valueBytes)
+			for i := range entries {
+				w.ok(table.Set(strconv.Itoa(i), value))
+			}
+			w.fails(table.Set("one more", value), ErrLimit)
+		}
+		_, err := n.Table("")
+		w.fails(err, ErrInvalid)
+		w.fails(n.Send(w.Context(), "b", "topic", nil), ErrNoMember)
+		w.ok(n.Shutdown())
+		w.fails(n.Broadcast("topic", "", nil), ErrShutdown)
 	})
 }
 

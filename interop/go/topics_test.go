@@ -149,7 +149,7 @@ func TestARequestEndsWithItsReplyOrAReason(t *testing.T) {
 	})
 }
 
-// The vectors are those of tests/unit/cluster/service_test.cpp and tests/released/numbers_test.cpp.
+// The vectors are those of tests/unit/cluster/service_test.cpp.
 func TestOwnersEqualThoseInCpp(t *testing.T) {
 	members := []*memberlist.Node{{Name: "anna"}, {Name: "bert"}, {Name: "cleo"}}
 	anna, bert, cleo := members[0], members[1], members[2]
@@ -165,5 +165,9 @@ func TestOwnersEqualThoseInCpp(t *testing.T) {
 	for i := range 30 {
 		owners += Owner(members, fmt.Sprint("clé ", i)).Name
 	}
-	expect(t, []string{owners}, "ccedeeabdccaecccecccacbcceacdd")
+	ranking := ""
+	for _, owner := range Owners(members, "clé 0", 9) {
+		ranking += owner.Name
+	}
+	expect(t, []string{owners, ranking}, "ccedeeabdccaecccecccacbcceacdd", "cebad")
 }

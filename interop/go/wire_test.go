@@ -5,8 +5,11 @@ package cluster
 import (
 	"bytes"
 	"encoding/hex"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func exampleNews() tablePayload {
@@ -65,5 +68,48 @@ func FuzzWhatIsDecodedEncodesToTheSameBytes(f *testing.F) {
 		if e, ok := decodeEnvelope(data); ok && bytes.HasPrefix(data, []byte(magic)) {
 			expect(t, e.encode(), data...)
 		}
+	})
+}
+
+// The member b sends the bytes of docs/internals/tables.md. A dot in an expected answer matches any
+// digit.
+func TestATableAnswersTheBytesInTheDocs(t *testing.T) {
+	const topic, zero, one = " 247461626c652f74 ", " 0000000000000000 ", " 0000000000000001 "
+	simulate(t, func(w *network) {
+		a, b := w.start("a", Options{}), w.start("b", Options{})
+		table, err := a.Table("t")
+		w.ok(err)
+		w.ok(table.Set("k", "v"))
+		exchange := func(sent, answer string) {
+			pattern := regexp.MustCompile(strings.ReplaceAll(answer, " ", ""))
+			var heard atomic.Bool
+			w.drop(func(from, _ string, packet []byte) bool {
+				text := hex.EncodeToString(packet)
+				if from == "a" && pattern.MatchString(text) {
+					heard.Store(true)
+				}
+				// The package in b has not opened the table, and would refuse.
+				return from == "a" && (packet == nil || strings.Contains(text, "894d4c54"))
+			})
+			data, err := hex.DecodeString(strings.ReplaceAll(sent, " ", ""))
+			w.ok(err)
+			w.ok(b.SendBestEffort(a.LocalNode(), data))
+			w.eventually("a sends "+answer, heard.Load)
+		}
+		const anyNumber = " .{16} "
+		time.Sleep(time.Minute) // until a has finished its search
+
+		// A pull gets a snapshot.
+		exchange("894d4c54 01 04 08 00 0001"+one+topic+"62 0300 00"+zero+zero+zero+"00000000 0001 00000000 61",
+			"894d4c54 01 06 08 00 0001"+one+topic+"61 0[45]00 02"+anyNumber+one+zero+"00000010 0001 00000010 61"+
+				one+"0001 00000001 6b 76")
+		// News with a snapshot is applied, and its sender gets compares.
+		exchange("894d4c54 01 00 08 00 0001"+zero+topic+"62 0100 02"+one+one+zero+"00000010 0001 00000010 62"+
+			one+"0001 00000001 6b 77",
+			topic+"61 0201"+anyNumber+"00"+anyNumber+one+zero+"00000010 0001 00000000 61")
+		expect(t, table.Entries("k"), Entry{Member: "a", Key: "k", Value: "v"}, Entry{Member: "b", Key: "k", Value: "w"})
+		// News with a later head leads to a pull.
+		exchange("894d4c54 01 00 08 00 0001"+zero+topic+"62 0100 00"+one+"0000000000000002"+zero+"00000010 0001 00000000 62",
+			topic+"61 0300 00"+one+one+zero+"00000000 0001 00000000 62")
 	})
 }

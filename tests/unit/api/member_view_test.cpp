@@ -160,6 +160,35 @@ TEST_CASE("a loop sees each change, and references into an earlier list see none
     CHECK(earlier.front()->meta.empty());
 }
 
+TEST_CASE("a reference into Members lives as long as a copy of the list") {
+    // Too long for a std::string to hold without allocating, so a sanitizer sees a dangling
+    // reference.
+    const std::string anna = "anna, whose name is on the heap";
+    api::MemberView view;
+    apply(view, NodeJoined{node(anna)});
+    apply(view, NodeJoined{node("bert")});
+    std::optional<Members> members = view.members();
+    const Members copy = *members;
+    const std::string& name = members->begin()->name;
+    const Node* const second = &*std::next(members->begin());
+    members.reset();
+    apply(view, NodeLeft{node("bert", NodeState::left), true});
+
+    CHECK(name == anna);
+    CHECK(second->name == "bert");
+    CHECK(&name == &copy.begin()->name);
+    CHECK(second == &*std::next(copy.begin()));
+}
+
+TEST_CASE("the first member of a temporary list outlives that list") {
+    const std::string anna = "anna, whose name is on the heap";
+    api::MemberView view;
+    apply(view, NodeJoined{node(anna)});
+    STATIC_REQUIRE(std::is_same_v<decltype(*view.members().begin()), Node>);
+    const Node& first = *view.members().begin();
+    CHECK(first.name == anna);
+}
+
 TEST_CASE("threads that loop over a new list at once get the same Nodes", "[loopback]") {
     api::MemberView view;
     join_chunks(view, 40);

@@ -1,4 +1,7 @@
 // Which requests keep services in Consul's catalog. `scripts/interop consul` uses a real server.
+#include <cstdlib>
+#include <map>
+
 #include "consul/api_settings.hpp"
 #include "consul/catalog.hpp"
 #include "consul/sync_schedule.hpp"
@@ -184,6 +187,23 @@ TEST_CASE("a change of health is written at once, at a bounded rate, and soon af
     CHECK(schedule.next(TimePoint(14s), 1, Owed::retry) == SyncStep::wait);
     CHECK(schedule.next(TimePoint(15s), 1, Owed::nothing) == SyncStep::wait);
     CHECK(schedule.next(TimePoint(15s), 1, Owed::retry) == SyncStep::sync);
+}
+
+TEST_CASE("each of Consul's environment variables reaches its setting") {
+    using Texts = std::vector<std::string>;
+    const Texts names{"CONSUL_HTTP_TOKEN",     "CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_AUTH",
+                      "CONSUL_CACERT",         "CONSUL_CLIENT_CERT",     "CONSUL_CLIENT_KEY",
+                      "CONSUL_TLS_SERVER_NAME"};
+    std::map<std::string, std::string> variables{
+        {"CONSUL_HTTP_ADDR", "host:1"}, {"CONSUL_HTTP_SSL", "1"}, {"CONSUL_HTTP_SSL_VERIFY", "0"}};
+    for (const std::string& name : names) variables[name] = name;
+    for (const auto& [name, value] : variables) ::setenv(name.c_str(), value.c_str(), 1);
+    const auto api = serf::ConsulApi::from_environment();
+    for (const auto& [name, value] : variables) ::unsetenv(name.c_str());
+    CHECK(names == Texts{api.token, api.token_file, api.basic_auth, api.tls.ca_file, api.tls.certificate_file,
+                         api.tls.key_file, api.tls.server_name});
+    CHECK(api.address == "https://host:1");
+    CHECK_FALSE(api.verifies_server);
 }
 
 TEST_CASE("Consul's variables mean what they mean to its commands") {

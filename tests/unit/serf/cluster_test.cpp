@@ -3,6 +3,24 @@
 using namespace memberlist::serf;
 using Names = std::vector<std::string>;
 
+TEST_CASE("Serf's presets have the timing of memberlist's") {
+    const auto timing = [](const memberlist::Config& c) {
+        return std::vector<std::int64_t>{c.probe_interval / 1ms,
+                                         c.probe_timeout / 1ms,
+                                         c.gossip_interval / 1ms,
+                                         c.gossip_to_the_dead_time / 1s,
+                                         c.push_pull_interval / 1s,
+                                         c.tcp_timeout / 1s,
+                                         c.indirect_checks,
+                                         c.suspicion_mult,
+                                         c.gossip_nodes,
+                                         c.retransmit_mult};
+    };
+    CHECK(timing(Config::lan().node) == timing(memberlist::Config::lan()));
+    CHECK(timing(Config::wan().node) == timing(memberlist::Config::wan()));
+    CHECK(timing(Config::local().node) == timing(memberlist::Config::local()));
+}
+
 TEST_CASE("members see each other's tags, and every change of them") {
     Network network;
     Config config = named("web");

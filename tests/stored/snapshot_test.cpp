@@ -1,21 +1,24 @@
-// Serf's snapshot, format version 1. The other stored files are the agent's; see programs.py.
+// Serf's snapshot, in format version 1 and, with failed members, in version 2. The other stored
+// files are the agent's; see agent_files.py.
 #include "serf/core/snapshot.hpp"
 
 #include <unistd.h>
 
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
-#include "released/types.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 
-namespace memberlist::released {
+namespace memberlist::stored {
 
-constexpr const char* stored_snapshot = RELEASED_FOLDER "/stored/serf.snapshot";
+using namespace std::chrono_literals;
 
-TEST_CASE("every line of a stored snapshot is understood", "[snapshot]") {
+constexpr const char* stored_snapshot = MEMBERLIST_STORED_FOLDER "/serf.snapshot";
+
+TEST_CASE("every line of a snapshot of version 1 is understood") {
     std::ostringstream text;
     text << std::ifstream(stored_snapshot).rdbuf();
     const serf::Snapshot snapshot = serf::parse_snapshot(text.str(), false);
@@ -28,9 +31,9 @@ TEST_CASE("every line of a stored snapshot is understood", "[snapshot]") {
     CHECK(snapshot.clocks.query_clock == 5);
 }
 
-TEST_CASE("a stored snapshot keeps its failed members, unless a leave voids them", "[snapshot]") {
+TEST_CASE("a snapshot of version 2 keeps its failed members, unless a leave voids them") {
     std::ostringstream text;
-    text << std::ifstream(RELEASED_FOLDER "/stored/left.snapshot").rdbuf();
+    text << std::ifstream(MEMBERLIST_STORED_FOLDER "/left.snapshot").rdbuf();
     const serf::Snapshot kept = serf::parse_snapshot(text.str(), true);
     CHECK(kept.unknown_lines == 0);
     CHECK(kept.nodes == decltype(kept.nodes){{"bert", "10.0.0.2:7946"}});
@@ -39,7 +42,7 @@ TEST_CASE("a stored snapshot keeps its failed members, unless a leave voids them
     CHECK((voided.nodes.empty() && voided.failed.empty()));
 }
 
-TEST_CASE("a node with a stored snapshot continues its clocks and joins its members", "[snapshot]") {
+TEST_CASE("a node with a snapshot of version 1 continues its clocks and joins its members") {
     testing::Network network;
     serf::Config config;
     config.node.log = nullptr;
@@ -50,7 +53,7 @@ TEST_CASE("a node with a stored snapshot continues its clocks and joins its memb
     config.node.name = "anna";
     config.node.advertise.reset();
     config.snapshot =
-        std::filesystem::temp_directory_path() / ("released-snapshot-" + std::to_string(::getpid()));
+        std::filesystem::temp_directory_path() / ("stored-snapshot-" + std::to_string(::getpid()));
     std::filesystem::copy_file(stored_snapshot, config.snapshot,
                                std::filesystem::copy_options::overwrite_existing);
     serf::Serf anna = serf::create_in(network, config).value();
@@ -62,13 +65,13 @@ TEST_CASE("a node with a stored snapshot continues its clocks and joins its memb
     std::filesystem::remove(config.snapshot);
 }
 
-TEST_CASE("a stored snapshot keeps the members that were met after a leave", "[snapshot]") {
+TEST_CASE("a snapshot of version 1 keeps the members that were met after a leave") {
     std::ostringstream text;
-    text << std::ifstream(RELEASED_FOLDER "/stored/returned.snapshot").rdbuf();
+    text << std::ifstream(MEMBERLIST_STORED_FOLDER "/returned.snapshot").rdbuf();
     const serf::Snapshot snapshot = serf::parse_snapshot(text.str(), false);
     CHECK(snapshot.unknown_lines == 0);
     CHECK(snapshot.nodes == decltype(snapshot.nodes){{"dora", "10.0.0.4:7946"}});
     CHECK(snapshot.clocks.event_clock == 4);
 }
 
-}  // namespace memberlist::released
+}  // namespace memberlist::stored

@@ -104,12 +104,6 @@ class Cluster(contextlib.ExitStack):
         self.programs = programs
         self.folder = folder
 
-    def run(self, *command: str | pathlib.Path) -> subprocess.Popen[bytes]:
-        process = subprocess.Popen(command, env=ENVIRONMENT, stdout=subprocess.DEVNULL)
-        self.callback(process.wait)
-        self.callback(process.kill)
-        return process
-
     def start(self, name: str, *options: str, named: bool = True, **variables: str) -> Agent:
         agent = Agent(self.programs / "memberlist-agent", self.folder, name,
                       ["--name", name, *options] if named else list(options), variables)

@@ -1,13 +1,19 @@
-"""The member `p` exchanges the released bytes of docs/internals/topics.md and docs/internals/tables.md with the agent `a`.
+#!/usr/bin/env -S python3 -B
+"""peer.py BIN
+
+The member `p` exchanges the bytes of docs/internals/topics.md and docs/internals/tables.md with the agent `a`.
 
 The checks cover what a released member must hear and may say, but not when the agent says it."""
 import contextlib
+import pathlib
 import socket
 import socketserver
 import struct
+import sys
+import tempfile
 import threading
 
-from agents import PATIENCE_SECONDS, expect, output_of, wait_until
+from agents import PATIENCE_SECONDS, Cluster, expect, output_of, wait_until
 from hosts import serve
 
 MESSAGE, REQUEST, STREAM_REQUEST, REPLY, FAILURE = 0, 4, 5, 6, 7
@@ -228,7 +234,7 @@ def check_connection_bytes(peer):
     expect("one channel with rising numbers", (len(set(channels)), numbers[0] < numbers[1]), (1, True))
 
 
-def check_extensions_of_0_4_0(peer):
+def check_addressees_and_pieces(peer):
     for addressee in (b"another", b"a"):
         data = envelope(MESSAGE, 0, b"to " + addressee, b"extended")
         parts = [b"\x08" + envelope(REPLY, len(data), NO_DEADLINE + addressee, b"$to"), b"\x08" + data]
@@ -257,4 +263,15 @@ def check_wire(cluster):
     peer = Peer(cluster, agent)
     check_table_bytes(peer)
     check_connection_bytes(peer)
-    check_extensions_of_0_4_0(peer)
+    check_addressees_and_pieces(peer)
+
+
+def main():
+    if len(sys.argv) != 2:
+        raise SystemExit(__doc__)
+    with tempfile.TemporaryDirectory() as folder, Cluster(pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(folder)) as cluster:
+        check_wire(cluster)
+
+
+if __name__ == "__main__":
+    main()
