@@ -35,8 +35,6 @@ build_release() {
         rm -rf "$folder.new"
         mkdir -p "$folder.new"
         git archive "$commit" | tar -x -C "$folder.new"
-        # Up to 0.5.0, this option lacks the quotes that a path with a space needs.
-        find "$folder.new" -name JoinSources.cmake -exec sed -i 's/-iquote \(${PROJECT_SOURCE_DIR}\)/-iquote \\"\1\\"/' {} +
         mv "$folder.new" "$folder"
     fi
     pass_signals_on report_interrupt
