@@ -1,4 +1,4 @@
-// Config::own_cluster() and Config::fast().
+// Config::own_cluster(), Config::fast(), and a timing that is faster than its preset.
 #include "support/catch.hpp"
 #include "unit/cluster/virtual_cluster.hpp"
 
@@ -39,7 +39,7 @@ struct Shop {
 
 TEST_CASE("own_cluster() needs a label and a key, and has_own_key only a key", "[presets]") {
     CHECK(own().validate());
-    CHECK(own().first_incarnation > 1);
+    CHECK_FALSE(own().first_incarnation.has_value());
     CHECK_THAT(Config::own_cluster("", Bytes(16, 7)).validate().error().message(),
                Contains("label is empty"));
     Config config = Config::own_cluster("shop", {});
@@ -102,6 +102,23 @@ TEST_CASE("with fast(), eight members know of a lost host within two seconds", "
     CHECK(shop.agrees_within(2s));
 }
 
+TEST_CASE("with a probe_interval below probe_timeout, a probe ends with its interval", "[presets]") {
+    testing::Network network;
+    Config config = named("anna");
+    config.probe_interval = 200ms;
+    config.probe_timeout = GENERATE(Duration(500ms), Duration(1h));
+    Memberlist anna = network.create(config).value();
+    Memberlist bert = create(network, "bert");
+    REQUIRE(anna.join("bert"));
+    network.run_for(10s);
+    CHECK(anna.stats().probes >= 49);
+    CHECK(anna.stats().probes_failed == 0);
+
+    bert.shutdown();
+    CHECK(network.run_until([&] { return !anna.is_alive("bert"); }, 401ms));
+    CHECK(network.run_until([&] { return anna.member_count() == 1; }, 801ms));
+}
+
 TEST_CASE("requests and tables work with fast() at a round trip of 50 ms", "[presets]") {
     int handled = 0;
     Config config = Config::fast();
@@ -135,7 +152,6 @@ TEST_CASE("on a virtual network, own_cluster() takes its incarnation from virtua
     CHECK(incarnation_of(config) == first + 5);
     config.first_incarnation = 77;
     CHECK(incarnation_of(config) == 77);
-    CHECK(incarnation_of(named("a")) == 1);
 }
 
 TEST_CASE("the members of own_cluster() rotate their key through keyring()", "[presets]") {

@@ -32,6 +32,23 @@ TEST_CASE("the owner of a key is the one that the guide specifies") {
     CHECK_FALSE(Members().owner("sky"));
 }
 
+// Members of every release, in C++ and in Go, must agree on these owners.
+TEST_CASE("keys keep their owners, so that releases in one cluster agree") {
+    Network network;
+    std::vector<Memberlist> nodes;
+    for (const char* name : {"a", "b", "c", "d", "e"}) {
+        nodes.push_back(test::create(network, name));
+        if (nodes.size() > 1) REQUIRE(nodes.back().join("a"));
+    }
+    const Members members = nodes.back().snapshot();
+    std::string owners;
+    for (int i = 0; i < 30; ++i) owners += members.owner("clé " + std::to_string(i)).value_or(Node{}).name;
+    CHECK(owners == "ccedeeabdccaecccecccacbcceacdd");
+    std::string ranking;
+    for (const Node& owner : members.owners("clé 0", 9)) ranking += owner.name;
+    CHECK(ranking == "cebad");
+}
+
 TEST_CASE("members own about the same share of keys, and only those of a member that goes move") {
     Network network;
     auto nodes = test::cluster(network, 5);
@@ -77,11 +94,10 @@ TEST_CASE("the configuration's metadata apply unless the delegate supplies some"
     CHECK(as_text(node.local_node().meta) == "delegated");
 }
 
-TEST_CASE("the configuration for production has a name and an incarnation from the clock") {
-    const std::uint32_t before = incarnation_from_clock(std::chrono::system_clock::now());
+TEST_CASE("the configuration for production has a name, and leaves the incarnation to the clock") {
     const Config config = Config::production();
     CHECK(config.validate());
-    CHECK(config.first_incarnation >= before);
+    CHECK_FALSE(config.first_incarnation.has_value());
     Config base = Config::wan();
     base.name = "given";
     CHECK(Config::production(base).name == "given");
