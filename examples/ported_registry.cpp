@@ -132,7 +132,7 @@ void send_jobs(Memberlist& node, const std::string& name) {
     }
 }
 
-// Holds no lock while it calls the node, because the node's thread needs the registry's.
+// Holds no lock while it waits for the node, because the node's thread needs the registry's.
 void run_commands(Memberlist& node, Registry& registry) {
     std::string command;
     std::string word;
