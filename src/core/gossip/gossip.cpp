@@ -12,10 +12,23 @@ namespace {
 // The bytes that each user message adds to a packet. Go passes its delegate the same overhead.
 constexpr std::size_t user_message_overhead = wire::compound_part_overhead + wire::user_header_bytes;
 
-// The application's messages come first in one of this many packets. Go gives the application only
-// the room that is left in each packet, and in a large cluster in trouble none is left for minutes.
+// The application has the first claim to the room in one of this many packets. Go gives it only the
+// room that is left in each packet, and in a large cluster in trouble none is left for minutes.
 // Reserving a share of each packet would not do: a large message may not fit the share.
 constexpr std::uint32_t application_turn = 4;
+
+bool is_of_type(wire::MessageType type, BytesView message) {
+    return static_cast<wire::MessageType>(message.front()) == type;
+}
+
+// `some` are views among `all`, and have the same order.
+void remove_in_order(std::span<const BytesView> some, std::vector<BytesView>& all) {
+    std::erase_if(all, [&](BytesView message) {
+        const bool is_next = !some.empty() && some.front().data() == message.data();
+        if (is_next) some = some.subspan(1);
+        return is_next;
+    });
+}
 
 // Returns false if `id` is not among `ids`.
 bool move_to_front(MemberId id, std::span<MemberId> ids) {
@@ -40,11 +53,11 @@ void Gossip::on_tick(TimePoint now, Effects& out) {
     pick_random(
         context_.members, context_.members.live_and_dead(), context_.config.gossip_nodes, context_.rng,
         [&](const Member& member) { return may_receive(now, member); }, receivers_);
-    // Our successor in the gossip ring (state/successor.hpp) gets one packet of membership messages
-    // per tick. More would slow down the spread of a backlog, and a push/pull repairs what it
-    // misses.
-    const Aim later_aim = context_.policy.user_messages_follow_ring ? Aim::user_messages : Aim::none;
-    Aim aim = context_.config.gossips_along_ring ? Aim::all : Aim::none;
+    // One packet per tick is redirected to our successor in the gossip ring (state/successor.hpp).
+    // More would take a backlog away from the other members. A push/pull repairs the membership
+    // messages that the successor misses, but user messages it has to get as a copy.
+    const Aim later_aim = context_.policy.user_messages_follow_ring ? Aim::copy_user_messages : Aim::none;
+    Aim aim = context_.config.gossips_along_ring ? Aim::redirect_all : Aim::none;
     for (std::span<MemberId> rest = receivers_; !rest.empty(); rest = rest.subspan(1)) {
         taken_.clear();
         taken_.begin_packet({}, false);
@@ -69,30 +82,27 @@ bool Gossip::may_receive(TimePoint now, const Member& member) const {
 // does not need them as long as the Reconnector dials it.
 void Gossip::withhold_members_from(const Member& receiver) {
     if (!context_.reconnects || receiver.state != NodeState::dead || receiver.is_alive_elsewhere) return;
-    std::erase_if(messages_, [](BytesView message) {
-        return static_cast<wire::MessageType>(message.front()) == wire::MessageType::alive;
-    });
+    std::erase_if(messages_, [](BytesView message) { return is_of_type(wire::MessageType::alive, message); });
 }
 
-// Sends our successor in the gossip ring those of `messages_` that it has not got from us yet. The
-// other messages stay in `messages_`, for the first of `receivers`. Returns whether any message was
-// new to the successor.
+// Sees to it that our successor in the gossip ring gets those of `messages_` that it has not got
+// from us yet. What stays in `messages_` is for the first of `receivers`. Returns whether any
+// message was new to the successor.
 bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Effects& out) {
     const MemberId successor = context_.successor.find().value_or(context_.self);
     if (successor == context_.self) return false;
     fresh_.clear();
-    std::erase_if(messages_, [&](BytesView message) {
-        const bool is_users = static_cast<wire::MessageType>(message.front()) == wire::MessageType::user;
-        const bool is_fresh = (aim == Aim::all || is_users) && mark_as_aimed(successor, message);
-        if (is_fresh) fresh_.push_back(message);
-        return is_fresh;
-    });
-    if (fresh_.empty()) return false;
-    if (move_to_front(successor, receivers)) {
-        messages_.insert(messages_.begin(), fresh_.begin(), fresh_.end());
-    } else {
-        send_to(successor, fresh_, out);
+    for (const BytesView message : messages_) {
+        const bool is_aimed = aim == Aim::redirect_all || is_of_type(wire::MessageType::user, message);
+        if (is_aimed && aimed_.add(successor, message)) fresh_.push_back(message);
     }
+    if (fresh_.empty()) return false;
+    if (!move_to_front(successor, receivers)) {
+        send_to(successor, fresh_, out);
+        if (aim == Aim::redirect_all) remove_in_order(fresh_, messages_);
+    }
+    // A second packet with new user messages in one tick shows a backlog.
+    if (aim == Aim::copy_user_messages) aimed_.widen();
     // Our successor in the gossip ring may have just joined, and may then not pass on messages
     // older than its join. So our previous successor becomes one of the receivers, too, and the
     // ring does not break.
@@ -102,22 +112,28 @@ bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Ef
     return true;
 }
 
-// Records that `successor` gets `message`, and returns false if that was recorded already. Messages
-// are identified by their bytes, because the application's messages have no id.
-bool Gossip::mark_as_aimed(MemberId successor, BytesView message) {
-    const std::uint64_t hash =
-        siphash::hash<1, 3>({salt_, static_cast<std::uint64_t>(successor)}, as_text(message));
-    const auto digest = static_cast<std::uint16_t>(hash >> 48);
-    return std::exchange(aimed_[static_cast<std::size_t>(hash % aimed_.size())], digest) != digest;
+void Gossip::send_to(MemberId id, std::span<const BytesView> messages, Effects& out) const {
+    if (messages.empty()) return;
+    const Member& member = context_.members[id];
+    out.begin_packet(member.address(), core::understands_crc(member.versions()));
+    PacketRoom room = empty_packet_room();
+    for (const BytesView message : messages) {
+        make_room(message.size(), room, out);
+        out.add_encoded(message);
+    }
 }
 
-void Gossip::send_to(MemberId id, std::span<const BytesView> messages, Effects& out) const {
-    const Member& member = context_.members[id];
-    for (std::size_t i = 0; i < messages.size(); ++i) {
-        if (i % wire::compound_parts_max == 0)
-            out.begin_packet(member.address(), core::understands_crc(member.versions()));
-        out.add_encoded(messages[i]);
+// Deducts a message from `room`, the room in the last packet opened. If the message does not fit,
+// opens another packet first. So a message that is larger than any gossip packet travels alone.
+void Gossip::make_room(std::size_t message_bytes, PacketRoom& room, Effects& out) const {
+    const std::size_t cost = message_bytes + wire::compound_part_overhead;
+    const bool is_packet_empty = room.parts == wire::compound_parts_max;
+    if (room.parts == 0 || (cost > room.bytes && !is_packet_empty)) {
+        out.begin_another_packet();
+        room = empty_packet_room();
     }
+    room.bytes -= std::min(cost, room.bytes);
+    --room.parts;
 }
 
 void Gossip::pass_on_alone(const wire::UserData& message, Effects& out) {
@@ -174,50 +190,55 @@ void Gossip::fill_behind(std::initializer_list<std::size_t> message_bytes, Effec
     if (out.message_count() > before) ++piggybacks_;
 }
 
+// As in Go, the application's messages are written last, also when it has its turn. A receiver must
+// hear that a node has joined or returned before it gets that node's event or leave.
 void Gossip::fill(PacketRoom room, Effects& out) {
-    const auto add = [&](BytesView message) { out.add_encoded(message); };
-    // While we leave, our own leave comes first in every packet.
-    const bool is_its_turn =
-        context_.questions.delegate != nullptr && !context_.is_leaving && ++packets_ % application_turn == 0;
-    if (is_its_turn) fill_from_delegate(room, out);
-    context_.broadcasts.take(room, transmit_limit(), add);
-    if (!is_its_turn) fill_from_delegate(room, out);
-    context_.broadcasts.end_packet();
-}
-
-void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
-    if (context_.questions.delegate == nullptr || room.bytes <= user_message_overhead || room.parts == 0)
-        return;
-    for (const Bytes& payload : context_.questions.delegate->broadcasts(user_message_overhead, room.bytes)) {
-        const std::size_t cost = payload.size() + user_message_overhead;
-        if (cost > room.bytes) {
-            context_.peer_log.drop(Errc::message_too_large,
-                                   "a user broadcast is larger than the room it was offered",
-                                   {{"bytes", payload.size()}});
-            ++unreported_drops_;
-            continue;
-        }
-        if (room.parts == 0) {
-            // The delegate counts bytes and does not know how many messages fit a packet (Go:
-            // util.go makeCompoundMessages).
-            out.begin_another_packet();
-            room.parts = wire::compound_parts_max;
-        }
-        room.bytes -= cost;
-        --room.parts;
+    const auto take_news = [&] {
+        context_.broadcasts.take(room, transmit_limit(),
+                                 [&](BytesView message) { out.add_encoded(message); });
+        context_.broadcasts.end_packet();
+    };
+    if (context_.questions.delegate == nullptr) return take_news();
+    // While we leave, our own leave has the first claim to every packet.
+    const bool is_its_turn = !context_.is_leaving && ++packets_ % application_turn == 0;
+    std::vector<Bytes> payloads;
+    if (is_its_turn) payloads = ask_delegate(room);
+    std::size_t reserved = 0;
+    for (const Bytes& payload : payloads) reserved += payload.size() + user_message_overhead;
+    reserved = std::min(reserved, room.bytes);
+    room.bytes -= reserved;
+    take_news();
+    room.bytes += reserved;
+    if (!is_its_turn) payloads = ask_delegate(room);
+    for (const Bytes& payload : payloads) {
+        make_room(wire::user_header_bytes + payload.size(), room, out);
         out.add_message(wire::UserData{payload});
     }
 }
 
-// Warns that we have dropped messages of the delegate that did not fit into a packet. Go sends them
-// anyway, in a packet that is larger than UDPBufferSize (broadcast.go getBroadcasts). An
-// application ported from Go may rely on that, so we warn.
+// Offers `room` to the delegate, and returns all its messages that fit a datagram. Go, too, sends
+// more than it has offered, but in one oversized packet (broadcast.go getBroadcasts).
+std::vector<Bytes> Gossip::ask_delegate(const PacketRoom& room) {
+    if (room.bytes <= user_message_overhead || room.parts == 0) return {};
+    std::vector<Bytes> payloads = context_.questions.delegate->broadcasts(user_message_overhead, room.bytes);
+    std::erase_if(payloads, [&](const Bytes& payload) {
+        if (payload.size() < room.bytes || payload.size() <= context_.budget.datagram_payload_bytes_max())
+            return false;
+        context_.peer_log.drop(Errc::message_too_large, "a user broadcast is larger than any datagram",
+                               {{"bytes", payload.size()}});
+        ++unreported_drops_;
+        return true;
+    });
+    return payloads;
+}
+
 void Gossip::warn_of_drops(TimePoint now) {
     if (unreported_drops_ == 0 || !drop_warnings_.take(now)) return;
     context_.log.warn(
-        "{count} messages of Delegate::broadcasts() were dropped, because they exceeded its limit; return "
-        "fewer or smaller ones, or raise udp_buffer_size",
-        {{"count", std::exchange(unreported_drops_, 0)}});
+        "{count} messages of Delegate::broadcasts() were dropped, because a datagram holds at most {limit} "
+        "bytes; use send_reliable() for larger ones",
+        {{"count", std::exchange(unreported_drops_, 0)},
+         {"limit", context_.budget.datagram_payload_bytes_max()}});
 }
 
 }  // namespace memberlist::core

@@ -8,11 +8,11 @@
 // SWIM section 4.1 (piggybacking); Go: state.go gossip, net.go getBroadcasts. Not thread-safe.
 #pragma once
 
-#include <array>
 #include <span>
 #include <vector>
 
 #include "base/rate_limit.hpp"
+#include "core/gossip/aimed_messages.hpp"
 #include "core/state/node_context.hpp"
 #include "core/state/versions.hpp"
 
@@ -26,13 +26,14 @@ public:
     void on_tick(TimePoint now, Effects& out);
     // Call it when nothing is queued. Forgets which messages our successor in the ring has got, so
     // that the same bytes count as a new message if the application sends them again.
-    void on_idle() { ++salt_; }
+    void on_idle() { aimed_.clear(); }
     bool may_have_some() const {
         Delegate* const delegate = context_.questions.delegate;
         return context_.broadcasts.size() > 0 || (delegate != nullptr && delegate->needs_gossip_rounds());
     }
 
-    // Call it regularly. Warns of the delegate's messages that did not fit, at most once a minute.
+    // Call it regularly. Warns of the delegate's messages that fit no datagram, at most once a
+    // minute.
     void warn_of_drops(TimePoint now);
 
     // Sends `message` to as many random members as a relayed message is gossiped to, each time in a
@@ -74,8 +75,12 @@ public:
     }
 
 private:
-    // Which of a packet's messages may be redirected to our successor in the ring.
-    enum class Aim : std::uint8_t { all, user_messages, none };
+    // What our successor in the ring gets of those messages of a packet that are new to it.
+    enum class Aim : std::uint8_t {
+        redirect_all,        ///< It gets them instead of the packet's random receiver.
+        copy_user_messages,  ///< It gets the user messages, and so does the random receiver.
+        none,
+    };
 
     // Whether a packet to `to` may have a CRC, when we have only the address and no member record.
     // True only if a member that understands a CRC has the receiver's IP as its name (Go:
@@ -84,28 +89,25 @@ private:
     bool may_receive(TimePoint now, const Member& member) const;
     void withhold_members_from(const Member& receiver);
     bool aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Effects& out);
-    bool mark_as_aimed(MemberId successor, BytesView message);
     void send_to(MemberId id, std::span<const BytesView> messages, Effects& out) const;
     std::uint32_t transmit_limit() const {
         return retransmit_limit(context_.config.retransmit_mult, context_.members.size());
     }
     void fill_behind(std::initializer_list<std::size_t> message_bytes, Effects& out);
-    // Adds queued messages to the last packet opened. The application's messages usually come after
-    // the membership messages.
+    // Adds queued messages to the last packet opened. What the application returns beyond `room`
+    // goes in further packets to the same receiver.
     void fill(PacketRoom room, Effects& out);
     PacketRoom empty_packet_room() const;
-    void fill_from_delegate(PacketRoom& room, Effects& out);
+    void make_room(std::size_t message_bytes, PacketRoom& room, Effects& out) const;
+    std::vector<Bytes> ask_delegate(const PacketRoom& room);
 
     NodeContext& context_;
-    // Counts the packets in which the application could send, so that its messages can come first
-    // in every fourth.
+    // Counts the packets in which the application could send, so that it can have the first
+    // claim to the room in every fourth.
     std::uint32_t packets_ = 0;
     std::size_t answers_ = 0;       // answers sent since begin_answers()
     std::uint32_t piggybacks_ = 0;  // packets that have carried gossip since the last tick
-    // A table with short hashes of the messages that our successor in the gossip ring has got from
-    // us. A new hash overwrites the one in its slot, and changing `salt_` invalidates all hashes.
-    std::array<std::uint16_t, 1'024> aimed_{};
-    std::uint64_t salt_ = 0;
+    AimedMessages aimed_;
     Effects taken_;                    // scratch: the messages taken for one gossip packet
     std::vector<BytesView> messages_;  // scratch: views of the messages to send
     std::vector<BytesView> fresh_;     // scratch: the messages new to our successor

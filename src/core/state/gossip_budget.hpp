@@ -17,6 +17,8 @@ public:
     // The longest message that fits a packet now and still will once a key is added. Limits our
     // metadata and the messages that we queue.
     virtual std::size_t message_bytes_max() const = 0;
+    // The longest payload of a user message that is alone in the largest datagram now.
+    virtual std::size_t datagram_payload_bytes_max() const = 0;
 };
 
 }  // namespace memberlist::core

@@ -1,4 +1,4 @@
-// What the log says when an application's data is cut, dropped or nearly too large.
+// What the log says when an application's data is dropped or nearly too large.
 #include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::warnings_test {
@@ -8,15 +8,13 @@ using namespace std::chrono_literals;
 using Lines = std::vector<std::string>;
 
 struct Supplier final : Delegate {
-    Bytes node_meta(std::size_t) override { return metadata; }
-    std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) override {
-        if (!excess) return {};
-        return {Bytes(limit - overhead + *excess, 'x')};
+    std::vector<Bytes> broadcasts(std::size_t, std::size_t) override {
+        if (!broadcast_bytes) return {};
+        return {Bytes(*broadcast_bytes, 'x')};
     }
     Bytes local_state(bool) override { return state; }
 
-    Bytes metadata;
-    std::optional<std::size_t> excess;  // of each broadcast
+    std::optional<std::size_t> broadcast_bytes;
     Bytes state;
 };
 
@@ -40,32 +38,17 @@ struct Two {
     std::vector<Memberlist> nodes;
 };
 
-TEST_CASE("metadata that is cut gets a warning, at most once a minute") {
-    Two two;
-    const auto warnings_after = [&](std::size_t bytes, Duration pause) {
-        two.network.run_for(pause);
-        two.supplier->metadata = Bytes(bytes, 'm');
-        REQUIRE(two.nodes[0].update_metadata());
-        return std::exchange(two.warnings, {});
-    };
-    const Lines warning{
-        "the metadata of Delegate::node_meta() has 513 bytes, so the other members get only the first 512"};
-    CHECK(warnings_after(512, 0s).empty());
-    CHECK(warnings_after(513, 0s) == warning);
-    CHECK(warnings_after(513, 59s).empty());
-    CHECK(warnings_after(513, 1s) == warning);
-}
-
-TEST_CASE("broadcasts beyond the offered room get one warning a minute, and together these count all") {
+TEST_CASE("broadcasts that fit no datagram get one warning a minute, and together these count all") {
     Two two;
     REQUIRE(two.nodes[1].join({"a"}));
-    two.supplier->excess = 0;
+    two.supplier->broadcast_bytes = 65'000;
     two.network.run_for(10s);
     CHECK(two.warnings.empty());
-    two.supplier->excess = 1;
+    CHECK(two.nodes[1].stats().user_messages_received > 0);
+    two.supplier->broadcast_bytes = 66'000;
     two.network.run_for(50s);
     CHECK(two.warnings.size() == 1);
-    two.supplier->excess.reset();
+    two.supplier->broadcast_bytes.reset();
     two.network.run_for(5min);
     REQUIRE(two.warnings.size() == 2);
     CHECK(two.warnings[1].find(" messages of Delegate::broadcasts() were dropped") != std::string::npos);

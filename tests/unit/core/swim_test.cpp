@@ -76,12 +76,12 @@ TEST_CASE("no packet is larger than it may be, with every layer around it") {
     CHECK(largest > layers.packet_bytes_max - 100);  // and packets are well filled
 }
 
-TEST_CASE("the application's broadcasts fill what room is left, and what is too large is counted") {
+TEST_CASE("the application's broadcasts fill what room is left, and what fits no datagram is counted") {
     struct App final : Delegate {
         std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) override {
             overheads.push_back(overhead);
             limits.push_back(limit);
-            return {to_bytes("one"), Bytes(limit, 'x'), to_bytes("two")};
+            return {to_bytes("one"), Bytes(65'507, 'x'), to_bytes("two")};
         }
         std::vector<std::size_t> overheads;
         std::vector<std::size_t> limits;
@@ -350,15 +350,6 @@ TEST_CASE("an update announces fresh metadata with a new incarnation") {
     const auto own =
         s.sent_of(MessageType::alive, [](const Sent& m) { return m.as<wire::Alive>().node == "self"; });
     CHECK(as_text(own.back().as<wire::Alive>().meta.bytes) == "second");
-}
-
-TEST_CASE("metadata above 512 bytes are cut off and counted, not sent") {
-    struct App final : Delegate {
-        Bytes node_meta(std::size_t) override { return Bytes(600, 'm'); }
-    } app;
-    SwimScript s({}, {.delegate = &app});
-    CHECK(s.member("self").meta().size() == 512);
-    CHECK(s.swim.state().drops[Errc::message_too_large] == 1);
 }
 
 TEST_CASE("ending everything ends every operation once") {

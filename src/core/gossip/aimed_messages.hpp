@@ -1,0 +1,52 @@
+// AimedMessages: remembers which messages our successor in the gossip ring has got from us.
+//
+// Messages are identified by their bytes, because the application's messages have no id. A short
+// hash of each overwrites the one in its slot. So a few are forgotten early, which costs only a
+// second copy for the successor. Not thread-safe.
+#pragma once
+
+#include <array>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "base/keyed_hash.hpp"
+#include "core/state/member_table.hpp"
+
+namespace memberlist::core {
+
+class AimedMessages {
+public:
+    // Records that `successor` gets `message`, and returns false if that was recorded already.
+    bool add(MemberId successor, BytesView message) {
+        const std::uint64_t hash =
+            siphash::hash<1, 3>({salt_, static_cast<std::uint64_t>(successor)}, as_text(message));
+        const auto digest = static_cast<Digest>(hash >> 48);
+        Digest& slot = many_.empty() ? few_[hash % few_slots] : many_[hash % many_slots];
+        return std::exchange(slot, digest) != digest;
+    }
+
+    // Makes room for the tens of thousands of messages of a backlog, until the next clear().
+    void widen() {
+        if (!many_.empty()) return;
+        many_.reserve(many_slots);
+        // With the small table repeated, each known message is found in its new slot.
+        while (many_.size() < many_slots) many_.insert(many_.end(), few_.begin(), few_.end());
+    }
+
+    void clear() {
+        ++salt_;
+        if (!many_.empty()) many_ = std::vector<Digest>();
+    }
+
+private:
+    using Digest = std::uint16_t;
+    static constexpr std::size_t few_slots = 1'024;
+    static constexpr std::size_t many_slots = 64 * few_slots;
+
+    std::array<Digest, few_slots> few_{};
+    std::vector<Digest> many_;  // replaces `few_`, unless it is empty
+    std::uint64_t salt_ = 0;    // changing it invalidates all hashes
+};
+
+}  // namespace memberlist::core
