@@ -305,8 +305,8 @@ Outputs Core::take_outputs() {
 // A join cancels our leave. The leave has voided the members in the snapshot, so they are written
 // again.
 void Core::begin_join() {
+    MEMBERLIST_ASSERT(!leave_.is_running());
     if (!membership_.is_leaving()) return;
-    leave_.on_join();
     membership_.return_from_leave();
     if (context_.config.keeps_snapshot) context_.outputs.push_back(AppendSnapshot{snapshot()});
 }

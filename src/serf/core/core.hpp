@@ -79,7 +79,8 @@ public:
     Result<void> set_tags(Tags tags);
     void set_services(std::vector<LocalService> services) { events_.set_services(std::move(services)); }
     void announce_ourselves(TimePoint now) { membership_.announce_ourselves(now); }
-    // Call it before a join. If this node has left or is leaving, it becomes a member again.
+    // Call it before a join, and not while a leave runs. If this node has left, it becomes a member
+    // again.
     void begin_join();
     // The steps of our own leave; the class Leave explains them.
     void leave(TimePoint now, bool is_silent = false) { leave_.start(now, is_silent); }

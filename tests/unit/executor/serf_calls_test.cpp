@@ -137,13 +137,13 @@ TEST_CASE("async_leave() with a negative timeout does not leave") {
     CHECK(status_of(all.nodes[1], "n0") == MemberStatus::alive);
 }
 
-TEST_CASE("async_leave() reports no success if a join has called the leave off") {
+TEST_CASE("a join does not call off an async_leave()") {
     Cluster all(3);
     std::optional<Result<void>> left;
     async_leave(all.first(), no_timeout, all.into(left));
-    REQUIRE(all.first().join({"n1"}));
+    CHECK(all.first().join({"n1"}).error().code == Errc::shutting_down);
     all.await(left);
-    CHECK(left->error().code == Errc::operation_canceled);
+    CHECK(left->has_value());
 }
 
 TEST_CASE("async_set_tags() announces tags, even if canceled, and refuses too many") {

@@ -63,17 +63,27 @@ TEST_CASE("a Serf node whose memberlist has left still announces its leave") {
     CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
 }
 
-TEST_CASE("a Serf node that joins while it announces its leave stays a member") {
+TEST_CASE("a Serf node refuses every join while it leaves, and the others see only the leave") {
     Network network;
     auto nodes = cluster(network, 3);
-    std::error_code outcome;
+    nodes[2].notes->members.clear();
+    std::optional<std::error_code> outcome;
     nodes[0].serf.start_leave([&](std::error_code error) { outcome = error; });
-    network.run_for(100ms);
-    SECTION("the join succeeds") { REQUIRE(nodes[0].serf.join({"n1"})); }
-    SECTION("the join fails") { REQUIRE_FALSE(nodes[0].serf.join({"nobody"})); }
-    network.run_for(10s);
-    CHECK(outcome == Errc::operation_canceled);
-    CHECK(status_of(nodes[2], "n0") == MemberStatus::alive);
+    int refused = 0;
+    const auto count = [&](std::error_code error, const JoinSummary&) {
+        refused += error == Errc::shutting_down;
+    };
+    int attempts = 0;
+    for (; !outcome && attempts < 1'000; ++attempts) {
+        CHECK(nodes[0].serf.join({"n1"}).error().code == Errc::shutting_down);
+        nodes[0].serf.start_join({"nobody"}, no_timeout, count);
+        network.run_for(50ms);
+    }
+    CHECK(refused == attempts);
+    CHECK((outcome && !*outcome));
+    nodes[0].serf.shutdown();
+    network.run_for(1min);
+    CHECK(nodes[2].notes->members == std::vector<std::string>{"member-leave n0"});
 }
 
 TEST_CASE("a Serf node that leaves without UDP is not reported as failed") {

@@ -194,15 +194,4 @@ TEST_CASE("a leave sends one intent, and goes on only when that one has been sen
     CHECK(take<LeaveNode>(f).size() == 1);
 }
 
-TEST_CASE("a leave that a join has ended does not end again when memberlist has left") {
-    Fixture f;
-    f.core->leave(f.now);
-    f.core->on_intent_sent(f.now, take<IntentSent>(f).at(0).intent);
-    f.pass(1s);
-    f.core->begin_join();
-    f.core->on_node_left(f.now);
-    f.pass(1min);
-    CHECK(take<LeaveOver>(f).size() == 1);
-}
-
 }  // namespace memberlist::serf::membership_test

@@ -161,12 +161,16 @@ TEST_CASE("nodes that join each other and their seed at once hear of new events,
         return create(network, std::move(config));
     };
     TestNode a = newcomer("a");
+    // The seed answers "a" before it has the clock of "b". Otherwise the new event would be old.
+    if (!has_old_event) network.run_for(30ms);
     TestNode b = newcomer("b");
     network.run_for(1ms);
-    b.serf.start_join({"a"}, memberlist::no_timeout, [](auto&&...) {});
+    const bool does_b_dial = GENERATE(false, true);
+    (does_b_dial ? b : a).serf.start_join({does_b_dial ? "a" : "b"}, memberlist::no_timeout, [](auto&&...) {
+    });
     std::vector<std::string> expected;
     if (!has_old_event) {
-        REQUIRE((GENERATE(false, true) ? a : b).serf.user_event("deploy", as_bytes("new")));
+        REQUIRE(b.serf.user_event("deploy", as_bytes("new")));
         expected = {"deploy new"};
     }
     network.run_for(2min);
@@ -219,8 +223,6 @@ TEST_CASE("a large state is not encoded again for a second, except while the nod
     CHECK(later.size() > large.size());
     serf->start_leave({});
     CHECK(delegate->local_state(false) != later);
-    serf->start_join({}, {}, {});
-    CHECK(delegate->local_state(false) == later);  // which does not say that it leaves
 }
 
 TEST_CASE("the snapshot of a node that stays alone is shortened, and still names the previous members") {

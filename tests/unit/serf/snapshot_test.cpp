@@ -28,6 +28,15 @@ std::string appended(Core& core) {
     return text;
 }
 
+void finish_leave(Core& core, TimePoint now, LamportTime intent) {
+    core.on_intent_sent(now, intent);
+    const TimePoint settled = now + std::chrono::seconds(1);
+    core.on_deadline(settled);
+    core.on_node_left(settled);
+    core.on_deadline(settled + core.context().config.leave_propagate_delay);
+    REQUIRE(std::holds_alternative<LeaveOver>(core.take_outputs().back()));
+}
+
 }  // namespace
 
 TEST_CASE("a snapshot names the members that were there, and the clocks") {
@@ -85,8 +94,10 @@ TEST_CASE("events are in the snapshot before they are reported, and a return fro
     is_noted_first("event-clock: 5\n");
     REQUIRE(core.send_event(now, "ours", {}, false));
     is_noted_first("event-clock: 6\n");
+    const LamportTime intent = core.stats().member_time;
     core.leave(now);
     CHECK(appended(core) == "leave\n");
+    finish_leave(core, now, intent);
     core.begin_join();
     CHECK(appended(core).starts_with("alive: us 10.0.0.1:7946\n"));
 }
@@ -119,15 +130,11 @@ TEST_CASE("the snapshot of a leaving node ends before the first event that it ha
     CHECK(parse_snapshot(core.snapshot(), true).clocks.event_clock == 513);
     SECTION("until that event arrives") { CHECK(lines_for_event(514) == "event-clock: 515\n"); }
     SECTION("also after the leave is over") {
-        core.on_intent_sent(now, intent);
-        const TimePoint settled = now + std::chrono::seconds(1);
-        core.on_deadline(settled);
-        core.on_node_left(settled);
-        core.on_deadline(settled + config.leave_propagate_delay);
-        REQUIRE(std::holds_alternative<LeaveOver>(core.take_outputs().back()));
+        finish_leave(core, now, intent);
         CHECK(parse_snapshot(core.snapshot(), true).clocks.event_clock == 513);
     }
     SECTION("until it joins again") {
+        finish_leave(core, now, intent);
         core.begin_join();
         CHECK(parse_snapshot(appended(core), true).clocks.event_clock == 515);
     }
