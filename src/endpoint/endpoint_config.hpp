@@ -27,11 +27,9 @@ struct StreamLimits {
     /// source can shut out the others.
     std::size_t accepted_per_source_max = 64;
     /// The most accepted streams that carry a push/pull at a time. At the limit, the oldest of them
-    /// makes room if it has been open for `accepted_grace` (Go: maxPushPullRequests, which refuses
-    /// the new stream).
+    /// that is not busy makes room, if it has been open for `accepted_grace`. Otherwise the new one
+    /// is refused, as in Go (maxPushPullRequests).
     std::size_t push_pulls_max = 128;
-    /// The most accepted streams of one source that carry a push/pull at a time.
-    std::size_t push_pulls_per_source_max() const { return std::max<std::size_t>(1, push_pulls_max / 4); }
     /// The most dialed streams that are open at a time. Further dials fail with `limit_exceeded`.
     std::size_t dialed_max = 256;
     /// `accepted_max` and `dialed_max` leave room for kept connections with this many members.

@@ -31,6 +31,7 @@ std::size_t encoded_size(const Alive& message);
 
 // For streams: type byte, header with the length, payload.
 void encode_user_stream(BytesView payload, Bytes& out);
+inline constexpr std::size_t user_stream_header_bytes_max = 32;
 
 // Encodes a push/pull in three steps, so that the caller need not hold all members as messages:
 // first the header, then exactly `node_count` nodes, then `user_state_bytes` raw bytes, which the

@@ -11,8 +11,12 @@ namespace {
 auto busy_since(const SessionTable& table, TimePoint since) {
     return [&table, since](StreamId id) {
         const Session& session = table.at(id);
+        // An answer may take seconds on a slow link, and the system does not tell us how it
+        // progresses. The stream's deadline bounds that time.
+        const bool is_being_answered =
+            (session.is_push_pull || session.awaits_slot) && session.state != SessionState::listening;
         return !session.conversation->is_kept() &&
-               (session.is_at_work() || session.is_paused || session.progressed > since);
+               (is_being_answered || session.is_at_work() || session.is_paused || session.progressed > since);
     };
 }
 
@@ -33,9 +37,22 @@ Admission BackPressure::admission(const IpAddress& from) const {
     const auto idle = candidate(from);
     if (!idle) return Admission::busy;
     const Session& session = table.at(idle->id);
-    if (idle->at_once || session.conversation->is_kept() || now - session.opened >= limits.accepted_grace)
-        return Admission::open;
-    return std::ranges::any_of(slots.of_address(from), is_busy) ? Admission::busy : Admission::full;
+    const Duration age = now - session.opened;
+    if (session.conversation->is_kept() || age >= limits.accepted_grace) return Admission::open;
+    // Even the stream of an address that has more than its share gets a moment to speak. In a burst
+    // of joins, its request may only be unread as yet.
+    if (idle->at_once) return age >= limits.accepted_grace / 4 ? Admission::open : Admission::busy;
+    const bool is_source_busy = std::ranges::any_of(slots.by_address(from), [&](const auto& address) {
+        return std::ranges::any_of(address.second, is_busy);
+    });
+    return is_source_busy ? Admission::busy : Admission::full;
+}
+
+std::optional<StreamSlots::Candidate> BackPressure::push_pull_candidate() const {
+    const StreamSlots::Ids& rivals = table.push_pulls().all();
+    const auto idle = std::ranges::find_if_not(rivals, busy_since(table, now - limits.accepted_grace));
+    if (idle == rivals.end()) return std::nullopt;
+    return StreamSlots::Candidate{.id = *idle};
 }
 
 std::optional<StreamSlots::Candidate> BackPressure::candidate(const IpAddress& from) const {

@@ -1,8 +1,8 @@
 // Decides which accepted streams stay unread for now, so that none is closed because we are slow.
 //
-// A stream is busy while we work on its message or leave it unread, and while it brings
-// `progress_bytes` per StreamLimits::accepted_grace. A busy stream keeps its slot, and new streams
-// wait for it. Go reads all streams at once, without a bound.
+// A stream is busy while we work on its message, leave it unread or answer its push/pull, and while
+// it brings `progress_bytes` per StreamLimits::accepted_grace. A busy stream keeps its slot, and
+// new streams wait for it. Go reads all streams at once, without a bound.
 #pragma once
 
 #include "endpoint/endpoint_config.hpp"
@@ -31,6 +31,9 @@ struct BackPressure {
     // The stream that would be closed to make room for a new stream from `from`: the oldest that is
     // not busy.
     std::optional<StreamSlots::Candidate> candidate(const IpAddress& from) const;
+    // The stream that would be closed to make room for a new push/pull: the oldest push/pull that
+    // is not busy.
+    std::optional<StreamSlots::Candidate> push_pull_candidate() const;
     // Whether this stream's socket should be left unread for now. Once half of
     // StreamLimits::held_bytes_max is used, the large messages of each address are read one after
     // the other. Otherwise partial messages could fill the other half before any is complete.

@@ -45,6 +45,45 @@ TEST_CASE("a newcomer waits for streams that progress, and replaces one that tri
     CHECK(node.aborted_streams() == std::vector{ids[5]});
 }
 
+TEST_CASE("a newcomer waits for the push/pulls of its source that are being answered") {
+    const bool is_one_network = GENERATE(false, true);
+    const auto address = [&](int host) {
+        return is_one_network ? "2001:db8::" + std::to_string(1 + host / 4) : "10.0.0.2";
+    };
+    Receiver node;
+    node.message.clear();
+    wire::encode(wire::PushPull{.join = true, .nodes = {}, .user_state = {}}, node.message);
+    for (int i = 0; i < 8; ++i) {
+        const StreamId id = node.accept({.ip = IpAddress::parse(address(i)).value(), .port = 1}).value();
+        node.receive(id, node.message);
+    }
+    CHECK(node.asked<WriteStream>().size() == 8);
+    node.now += 9s;
+    CHECK(node.admission(address(8)) == Admission::busy);
+    CHECK(node.aborted() == 0);
+    node.now += 1s;
+    node.finish_work();
+    CHECK(node.admission(address(8)) == Admission::open);
+}
+
+TEST_CASE("the streams of a busy address get a moment to speak before a neighbor replaces one") {
+    Receiver node;
+    for (int i = 0; i < 8; ++i) REQUIRE(node.accept("[2001:db8::1]:1"));
+    CHECK(node.admission("2001:db8::2") == Admission::busy);
+    node.now += 250ms;
+    CHECK(node.admission("2001:db8::2") == Admission::open);
+    CHECK(node.admission("2001:db8::1") == Admission::full);
+}
+
+TEST_CASE("a newcomer waits if any host of its /64 network is busy, although the oldest stream is idle") {
+    Receiver node;
+    for (int i = 1; i <= 7; ++i) REQUIRE(node.accept("[2001:db8::" + std::to_string(i) + "]:1"));
+    const StreamId last = node.accept("[2001:db8::8]:1").value();
+    CHECK(node.admission("2001:db8::9") == Admission::full);
+    node.receive(last, BytesView(node.message).first(progress_bytes));
+    CHECK(node.admission("2001:db8::9") == Admission::busy);
+}
+
 TEST_CASE("busy sources leave places for others") {
     Receiver node;
     for (int i = 0; i < 12; ++i) node.begin(i % 2 == 0 ? "10.0.0.2" : "10.0.0.3", progress_bytes);

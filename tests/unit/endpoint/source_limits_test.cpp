@@ -142,30 +142,24 @@ TEST_CASE("within a /64 network, the host whose streams hold the most memory in 
     CHECK(bench.aborted_streams() == std::vector{*last});
 }
 
-TEST_CASE("one source has at most a quarter of the push/pulls") {
-    EndpointBench bench(with_streams(20, 20, 8));
-    for (int i = 0; i < 2; ++i) bench.receive(*bench.accept("10.9.9.9:1000"), beginning_of_push_pull());
+TEST_CASE("one source may have a push/pull on each of its streams") {
+    EndpointBench bench(with_streams(20, 8, 8));
+    for (int i = 0; i < 8; ++i) bench.receive(*bench.accept("10.9.9.9:1000"), push_pull());
     CHECK(bench.aborted() == 0);
-    const auto third = bench.accept("10.9.9.9:1000");
-    bench.receive(*third, push_pull());
-    CHECK(bench.aborted_streams() == std::vector{*third});
-    CHECK(bench.drops(Errc::limit_exceeded) == 1);
-    CHECK(bench.endpoint.state().counters.states_merged == 0);
-
-    bench.receive(*bench.accept("10.9.9.8:1000"), push_pull());
-    CHECK(bench.endpoint.state().counters.states_merged == 1);
+    CHECK(bench.endpoint.state().counters.states_merged == 8);
 }
 
-TEST_CASE("unfinished push/pulls of one host do not block those of its neighbors in a /64 network") {
-    EndpointBench bench(with_streams(20, 20, 12));
-    const auto first = bench.accept("[2001:db8:0:1::bad]:1000");
-    bench.receive(*first, beginning_of_push_pull());
-    for (int i = 0; i < 2; ++i)
-        bench.receive(*bench.accept("[2001:db8:0:1::bad]:1000"), beginning_of_push_pull());
-    CHECK(bench.aborted() == 0);
-    bench.receive(*bench.accept("[2001:db8:0:1::1]:7946"), push_pull());
-    CHECK(bench.aborted_streams() == std::vector{*first});
-    CHECK(bench.endpoint.state().counters.states_merged == 1);
+TEST_CASE("a new push/pull replaces a stalled request, but never an answer that is under way") {
+    EndpointBench bench(with_streams(20, 20, 2));
+    bench.receive(*bench.accept("10.9.9.1:1000"), push_pull());
+    const auto stalled = bench.accept("10.9.9.2:1000");
+    bench.receive(*stalled, beginning_of_push_pull());
+    bench.now += 2s;
+    bench.receive(*bench.accept("10.9.9.3:1000"), push_pull());
+    bench.now += 2s;
+    const auto refused = bench.accept("10.9.9.4:1000");
+    bench.receive(*refused, push_pull());
+    CHECK(bench.aborted_streams() == std::vector{*stalled, *refused});
 }
 
 TEST_CASE("concurrent push/pulls are limited, from the first byte until the answer is sent") {

@@ -190,7 +190,7 @@ TEST_CASE("pings and our own joins need none of the places for push/pulls") {
 
 TEST_CASE("a push/pull keeps its place when a stream of a neighbor in its /64 network ends") {
     EndpointConfig config;
-    config.streams.push_pulls_max = 4;  // one for each source
+    config.streams.push_pulls_max = 1;
     Bench node(config);
     node.begin(unfinished(100), "[2001:db8::1]:1");
     node.reset(node.begin(ping_from("n1"), "[2001:db8::2]:1"));
