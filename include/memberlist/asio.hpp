@@ -11,9 +11,10 @@
 //
 // - An error arrives as a code. To get its detail, too, wrap the token in with_detail().
 // - The completion handler runs on its associated executor (asio::bind_executor, or the coroutine's
-//   own). If it has none, it runs on Asio's system thread pool, and a node from create_on() warns
-//   once. The pending operation counts as outstanding work there. The handler is always posted,
-//   never called from inside the initiating function.
+//   own). If it has none, it runs on the executor that the node got from create_on(), as the
+//   handler of a socket does; with a node from create(), it runs on Asio's system thread pool. The
+//   pending operation counts as outstanding work there. The handler is always posted, never called
+//   from inside the initiating function.
 // - Cancellation of any type ends the operation with Errc::operation_canceled as soon as the node
 //   handles the request. That code equals std::errc::operation_canceled, but not Asio's
 //   `operation_aborted`.

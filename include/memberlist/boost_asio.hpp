@@ -81,7 +81,8 @@ inline ErrorCode to_asio(std::error_code error) { return error ? ErrorCode(error
 }  // namespace memberlist::detail::boost_asio
 
 #define MEMBERLIST_ASIO boost_asio
-#include "memberlist/async_functions.ipp"
 #include "memberlist/detail/asio_executor.ipp"
+// The async_ functions need the Adapter of the file above.
+#include "memberlist/async_functions.ipp"
 #undef MEMBERLIST_ASIO
 #endif

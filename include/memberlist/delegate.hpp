@@ -1,11 +1,11 @@
 // Interfaces that the application implements and the node calls while it handles a packet, timer or
 // request. Return quickly: the node waits.
 //
-// All functions are called on the node's thread, one at a time, with no lock held. For a node on an
-// executor, Memberlist::create_on() makes the first calls, on the thread that called it.
-// They are callbacks (memberlist.hpp): they may call the Memberlist, but its blocking functions
-// return `would_deadlock`. shutdown() releases the implementations. If several nodes share an
-// implementation, they may call it at the same time.
+// All functions are called on the node's thread, one at a time, with no lock held. Only the first
+// calls may come from Memberlist::create() or create_on(), on the thread that called it, which then
+// also gets their exceptions. They are callbacks (memberlist.hpp): they may call the Memberlist,
+// but its blocking functions return `would_deadlock`. shutdown() releases the implementations. If
+// several nodes share an implementation, they may call it at the same time.
 #pragma once
 
 #include <cstddef>
@@ -23,16 +23,16 @@ struct MEMBERLIST_API Delegate {
     virtual ~Delegate() = default;
 
     // Returns the metadata to advertise for this node, at most `limit` bytes: 512, or fewer if that
-    // would not fit into a gossip packet. Longer metadata is truncated and counted, and the log
-    // warns. Called when the node starts, when Memberlist::update_metadata() is called, and when
-    // join() brings the node back after leave(). If it returns nothing, as it does unless you
-    // override it, Config::metadata and Memberlist::set_metadata() apply. Go: NodeMeta.
+    // would not fit into a gossip packet. Called by Memberlist::create(), by update_metadata(), and
+    // by a join() that brings the node back after leave(); these fail if the metadata is longer. If
+    // it returns nothing, as it does unless you override it, Config::metadata and
+    // Memberlist::set_metadata() apply. Go: NodeMeta.
     virtual Bytes node_meta([[maybe_unused]] std::size_t limit) { return {}; }
     // Returns user messages to gossip in the packet being built. Each costs `overhead` bytes in
-    // addition to its size, and together they must fit into `limit` bytes; any that do not fit are
-    // dropped and counted, and the log warns. The application can keep its messages in a
-    // BroadcastQueue (broadcast_queue.hpp), which chooses them and limits how many times each is
-    // sent. Go: GetBroadcasts.
+    // addition to its size, and `limit` bytes fit into the packet. Any excess goes in further
+    // packets. A message that fits no datagram (64 kB) is dropped and counted, and the log warns.
+    // The application can keep its messages in a BroadcastQueue (broadcast_queue.hpp), which
+    // chooses them and limits how many times each is sent. Go: GetBroadcasts.
     virtual std::vector<Bytes> broadcasts([[maybe_unused]] std::size_t overhead,
                                           [[maybe_unused]] std::size_t limit) {
         return {};

@@ -72,20 +72,22 @@ struct NameConflict {
 /// false, a message that begins with the bytes 89 4d 4c 54 is not reported here, because those
 /// bytes mark messages on topics (topic.hpp).
 ///
-/// As in Go, the handler of this event may take its time. Messages from packets are then put in a
-/// queue, and the node answers pings between them. Queuing begins once callbacks have held up the
-/// node for a twentieth of Config::probe_timeout, or once the handler has had most of the node's
-/// time for a whole probe timeout. Queued messages keep their order, but other events, results and
-/// messages from streams may overtake them.
+/// As in Go, the handler of this event may take its time. Messages are then put in a queue, and the
+/// node answers pings between them. Queuing begins once callbacks have held up the node for a
+/// twentieth of Config::probe_timeout, or once the handler has had most of the node's time for a
+/// whole probe timeout. Queued messages keep their order, but other events and results may overtake
+/// them.
 ///
 /// Before a NodeLeft, the node reports queued messages for up to a fifth of Config::probe_timeout.
 /// All leaves within one probe timeout share that time. Only if the backlog takes longer does the
 /// rest of it follow the NodeLeft.
 ///
 /// The log warns when over 1,024 messages wait, and Memberlist::leave() gives them time to be
-/// handled. The queue holds 65,536 messages or 32 MiB. Further messages, and those that a shutdown
-/// finds in the queue, are dropped with a warning. Stats::drops counts them as `limit_exceeded` and
-/// `shutting_down`. The messages of a Serf node never wait.
+/// handled. The queue holds 65,536 messages or 32 MiB from packets. Further packets, and the
+/// messages that a shutdown finds in the queue, are dropped with a warning. Stats::drops counts
+/// them as `limit_exceeded` and `shutting_down`. A full queue drops no message from a stream:
+/// beyond Limits::held_bytes of them, the node waits for the handler. The messages of a Serf node
+/// never wait.
 struct UserMessage {
     Bytes payload{};       ///< The message as it was sent.
     SocketAddress from{};  ///< The source; for a stream, its port is not the advertised one.

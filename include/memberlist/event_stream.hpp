@@ -30,12 +30,13 @@ class EventQueue;
 
 #ifndef DOXYGEN
 class EventStream;
+class Executor;
 class Memberlist;
 namespace detail {
-// Called when an async_ function is given a handler without an executor. A node from create_on()
-// logs a warning, once.
-MEMBERLIST_API void warn_of_plain_handler(const EventStream& events);
-MEMBERLIST_API void warn_of_plain_handler(const Memberlist& node);
+// Returns the executor that the node got from create_on(), for as long as its context exists, even
+// after the node has stopped. A handler without an executor of its own runs there.
+MEMBERLIST_API std::optional<Executor> given_executor(const EventStream& events);
+MEMBERLIST_API std::optional<Executor> given_executor(const Memberlist& node);
 }  // namespace detail
 #endif
 
@@ -94,7 +95,7 @@ public:
 private:
     friend class Memberlist;
 #ifndef DOXYGEN
-    friend void detail::warn_of_plain_handler(const EventStream& events);
+    friend std::optional<Executor> detail::given_executor(const EventStream& events);
 #endif
     explicit EventStream(std::shared_ptr<api::EventQueue> queue) : queue_(std::move(queue)) {}
 

@@ -84,9 +84,9 @@ struct NodeLimits {
     /// most half of the descriptors. If more arrive, the newest stream of the address with the most
     /// waiting streams is closed.
     ///
-    /// A stream that makes progress is not closed to make room, but can still time out. A member's
-    /// kept connection may be closed at any time; the member then dials again, and repeats what was
-    /// not confirmed.
+    /// A stream that makes progress, or whose push/pull is being answered, is not closed to make
+    /// room, but can still time out. A member's kept connection may be closed at any time; the
+    /// member then dials again, and repeats what was not confirmed.
     std::size_t accepted_streams = 256;
     /// Accepted streams from one source at a time; 1 to 65535. A source is an IPv4 address or an
     /// IPv6 /64 network. At the limit, the rule for `accepted_streams` applies among the source's
@@ -96,9 +96,9 @@ struct NodeLimits {
     /// others. Nodes that share an address (one host, NAT) share this limit. Go: no limit.
     std::size_t accepted_streams_per_source = 64;
     /// Accepted streams with a push/pull in progress, until the answer is written; 1 to 65535.
-    /// At the limit, a new push/pull replaces the oldest one if that has been open for a
-    /// second. One source may have at most a quarter of this number. Go: 128, and further ones
-    /// are refused. A small request occupies one of these slots only when its answer begins.
+    /// At the limit, a new push/pull replaces one whose request has stalled for a second, or else
+    /// is refused, as in Go. A small request occupies one of these slots only when its answer
+    /// begins.
     std::size_t push_pulls = 128;
     /// Bytes that all streams together have received but not processed, or written but not sent; 1
     /// MiB to 64 GiB. Above this limit, an accepted stream is closed. That stream is chosen in
@@ -109,7 +109,8 @@ struct NodeLimits {
     /// Other bounds derive from this limit. An eighth as much may be used to remember answered
     /// requests, so that their repeats are recognized. Received messages on topics may hold 1.25
     /// times this limit while they arrive in pieces, and as much again while they wait for their
-    /// handlers.
+    /// handlers. User messages from streams may hold as much as this limit while they wait for
+    /// Config::on_event.
     std::size_t held_bytes = 256 * 1024 * 1024;
     /// Addresses that one join dials at a time; 1 to 256. Go: one.
     std::size_t join_parallel = 8;

@@ -22,7 +22,8 @@
 // Errors: create() returns them. Everywhere else, a bad argument throws std::invalid_argument and
 // changes nothing; the text names the argument, its value and what is allowed. A blocking function
 // that has not finished after one virtual day throws std::runtime_error, because nothing will ever
-// end it.
+// end it. An exception from a callback is not logged here: it reaches the test, so that a failed
+// assertion ends it.
 #pragma once
 
 #include <chrono>

@@ -27,9 +27,10 @@ Result<endpoint::Finish> wait_for(RunningNode& node, std::string_view alternativ
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Join join);
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Rejoin rejoin);
 
-// Like wait_for(), for a reliable user message. The message is dropped if the caller gives up
-// before the node has begun to send it.
-Result<endpoint::Finish> wait_for_send(RunningNode& node, endpoint::SendReliable send);
+// Implements Memberlist::send_reliable(), on the calling thread if the engine has a DirectSender.
+// Otherwise it is like wait_for(), and the message is dropped if the caller gives up before the
+// node has begun to send it.
+Result<void> send_reliable(RunningNode& node, const Node& to, BytesView payload, Duration timeout);
 
 // Like wait_for(), for request_owner(). The filter in `arguments` may refer to the caller's stack.
 // So the node can call the filter only until this function returns, and this function waits for a

@@ -6,7 +6,9 @@
 
 namespace memberlist {
 
-void detail::warn_of_plain_handler(const EventStream& events) { events.queue_->warn_of_plain_handler(); }
+std::optional<Executor> detail::given_executor(const EventStream& events) {
+    return events.queue_->given_executor();
+}
 
 Result<EventRecord> EventStream::next(Duration timeout) { return queue_->next(timeout); }
 std::optional<EventRecord> EventStream::try_next() { return queue_->try_next(); }

@@ -1,15 +1,20 @@
 // call_back(): how a node calls the application's handlers, delegates, sinks and completions.
 //
-// Programs that use Asio often catch exceptions around run() and go on. If an exception unwound a
-// node's step, the node would lose the rest of that step, such as its next wait for packets. So on
-// the application's executor, the exception is caught here, and a task of its own throws it again.
-// Elsewhere nothing is caught: a core dump then shows the thrower, and a failed assertion ends its
+// An exception must not unwind a node's step, or the node would lose the rest of that step, such as
+// its next wait for packets. So it is caught here:
+// - On the application's executor, a task of its own throws it again. Programs that use Asio often
+//   catch exceptions around run() and go on.
+// - On the node's own thread, it is logged. Otherwise one message that a handler cannot parse would
+//   end the process of every member.
+//
+// Elsewhere, as in a testing::Network, it reaches the caller, so that a failed assertion ends its
 // test.
 //
 // A std::bad_alloc always passes, because the node has its own way to go on (net/step_loop.hpp).
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <utility>
 
 #include "base/function_ref.hpp"
@@ -33,7 +38,7 @@ private:
     const Executor* const outer_;
 };
 
-// The kinds of callbacks that the warning about slow callbacks can name (base/callback_timer.hpp).
+// The kinds of callbacks that the log can name.
 enum class CallbackKind : std::uint8_t {
     on_event,
     on_message,
@@ -49,6 +54,26 @@ enum class CallbackKind : std::uint8_t {
     predicate,  // such as Config::relay, or the filter of request_owner()
     log_sink,
     metrics_sink,  // must stay last: CallbackTimer counts the kinds with it
+};
+
+// The name under which the application knows such a callback.
+std::string_view callback_name(CallbackKind kind);
+
+// While this object exists, an exception from a callback on this thread is caught, and its text is
+// passed to `log`. DeferredExceptions with an executor take precedence.
+class LoggedExceptions {
+public:
+    using Log = FunctionRef<void(CallbackKind kind, std::string_view what)>;
+
+    // What `log` refers to outlives this object.
+    explicit LoggedExceptions(Log log);
+    ~LoggedExceptions();
+    LoggedExceptions(const LoggedExceptions&) = delete;
+    LoggedExceptions& operator=(const LoggedExceptions&) = delete;
+
+private:
+    const Log log_;
+    const Log* const outer_;
 };
 
 // Calls and times `callback`. Returns false if it has thrown. Both functions are exported only

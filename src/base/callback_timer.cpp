@@ -22,27 +22,6 @@ struct CurrentTimer {
     CallbackTimer* const outer;
 };
 
-// The names under which the application knows its callbacks.
-std::string_view callback_name(CallbackKind kind) {
-    switch (kind) {
-        case CallbackKind::on_event: return "on_event";
-        case CallbackKind::on_message: return "on_message";
-        case CallbackKind::on_request: return "on_request";
-        case CallbackKind::on_restart: return "on_restart";
-        case CallbackKind::on_reply: return "on_reply";
-        case CallbackKind::save_keys: return "save_keys";
-        case CallbackKind::table_watcher: return "Table::watch";
-        case CallbackKind::completion: return "Completion";
-        case CallbackKind::delegate: return "Delegate";
-        case CallbackKind::ping_delegate: return "PingDelegate";
-        case CallbackKind::admission_policy: return "AdmissionPolicy";
-        case CallbackKind::predicate: return "predicate";
-        case CallbackKind::log_sink: return "LogSink";
-        case CallbackKind::metrics_sink: return "MetricsSink";
-    }
-    return {};
-}
-
 }  // namespace
 
 CallbackTimer::CallbackTimer(Duration probe_timeout, std::function<TimePoint()> now)

@@ -59,9 +59,8 @@ struct LayerPolicy {
     /// state with our leave, and the layer gets a peer's state before it hears of the members in
     /// the same push/pull.
     bool state_explains_leaves = false;
-    /// User messages from packets may wait for a slow application while member events overtake
-    /// them. Turn this off if a message explains such an event, as Serf's leave explains a
-    /// NodeLeft.
+    /// User messages may wait for a slow application while member events overtake them. Turn this
+    /// off if a message explains such an event, as Serf's leave explains a NodeLeft.
     bool user_messages_may_wait = true;
 };
 

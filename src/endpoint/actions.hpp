@@ -15,6 +15,7 @@
 
 #include "base/clear_reused.hpp"
 #include "base/strong_id.hpp"
+#include "core/state/effects.hpp"
 #include "endpoint/seed.hpp"
 #include "memberlist/event.hpp"
 #include "memberlist/operation.hpp"
@@ -66,8 +67,7 @@ struct ForgetSeeds {
 
 struct Announce {
     Event event;
-    // True for a UserMessage that may be queued, so that later events can overtake it.
-    bool may_wait = false;
+    core::Waiting waiting = core::Waiting::never;
 };
 
 // An operation has ended. Each operation that was begun gets exactly one Finish.

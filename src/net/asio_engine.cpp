@@ -6,12 +6,15 @@
 #include <thread>
 
 #include "base/call_back.hpp"
+#include "base/log_limit.hpp"
 #include "base/start_thread.hpp"
 #include "net/advertise_address.hpp"
 #include "net/context_watch.hpp"
 #include "net/descriptor_limit.hpp"
+#include "net/direct_sender.hpp"
 #include "net/engine.hpp"
 #include "net/engine_thread.hpp"
+#include "net/given_executor.hpp"
 #include "net/own_context.hpp"
 #include "net/socket_carrier.hpp"
 #include "net/step_loop.hpp"
@@ -34,7 +37,8 @@ public:
     void shutdown() override;
     bool must_not_wait() const override;
     bool is_left_behind() const override;
-    bool is_on_executor() const override;
+    std::shared_ptr<const GivenExecutor> given_executor() const override;
+    DirectSender* direct_sender() const override;
     bool runs_by_itself() const override { return true; }
     void run_until(FunctionRef<bool()>) override {}
     void step(Input input) override;
@@ -101,6 +105,7 @@ void fit_streams(EngineConfig& config) {
 struct BoundCarrier {
     std::unique_ptr<Carrier> carrier;
     SocketAddress bound;
+    SocketCarrier* sockets = nullptr;  // the same as `carrier`, unless that is a transport
 };
 
 Result<BoundCarrier> bind_carrier(const Strand& strand, const std::shared_ptr<Mailbox>& mailbox,
@@ -132,7 +137,8 @@ Result<BoundCarrier> bind_carrier(const Strand& strand, const std::shared_ptr<Ma
     auto carrier =
         std::make_unique<SocketCarrier>(strand, std::move(*sockets), waiting_max, lingering_max, config.log);
     if (swim.detect_closed_ports) carrier->report_refusals();
-    return BoundCarrier{std::move(carrier), bound};
+    SocketCarrier* const own = carrier.get();
+    return BoundCarrier{std::move(carrier), bound, own};
 }
 
 }  // namespace
@@ -151,18 +157,34 @@ struct AsioEngine::Parts {
         : context(given ? nullptr : std::make_unique<OwnContext>()),
           strand(given ? Strand(given->scheduler().make_reactor(), Strand::Thread::applications)
                        : Strand(context->make_reactor(), Strand::Thread::ours)),
-          mailbox(std::make_shared<Mailbox>(*strand,
-                                            given ? std::nullopt : std::optional(context->executor()))) {}
+          mailbox(
+              std::make_shared<Mailbox>(*strand, given ? std::nullopt : std::optional(context->executor()))),
+          given_executor(given ? GivenExecutor::keep(*given) : nullptr) {}
 
     const std::unique_ptr<OwnContext> context;  // null on the application's executor
     std::optional<Strand> strand;               // absent after leave_context()
     const std::shared_ptr<Mailbox> mailbox;
+    const std::shared_ptr<const GivenExecutor> given_executor;  // null with a thread of our own
     std::string node_name;
+    Logger log;
     SocketAddress bound;
     endpoint::StreamLimits stream_limits;
     std::shared_ptr<const NodeClock> clock;
     std::shared_ptr<StepLoop> loop;
     std::unique_ptr<Timer> context_watch;  // null with a thread of our own
+    std::unique_ptr<DirectSender> direct_sender;
+
+    // `sockets` belongs to `loop`.
+    void add_direct_sender(const EngineConfig& config, SocketCarrier& sockets) {
+        const auto collect = [this, &sockets, metrics = config.metrics](std::error_code) {
+            if (loop->is_stopped()) return;
+            direct_sender->collect(metrics,
+                                   [&](os::Socket socket, int family) { sockets.linger(socket, family); });
+        };
+        direct_sender =
+            std::make_unique<DirectSender>(config.endpoint, lingering_sockets_max(os::descriptors_max()),
+                                           [this, collect] { mailbox->post({.command = collect}); });
+    }
 
     void stop() {
         loop->stop();
@@ -189,6 +211,7 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
 
     carrier->carrier->set_advertised(*advertised);
     parts->node_name = config.endpoint.local.name;
+    parts->log = config.log;
     parts->bound = carrier->bound;
     parts->stream_limits = config.endpoint.streams;
     if (config.bind.port == 0)
@@ -198,6 +221,10 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
     warn_about_plaintext(config, *advertised);
     warn_about_refusal(config, *advertised);
     warn_about_family(config, carrier->bound, *advertised);
+    // The application's Clock may stand still, and its Entropy expects calls on the node's thread.
+    if (!config.executor && carrier->sockets != nullptr && config.clock == nullptr &&
+        config.entropy == nullptr)
+        parts->add_direct_sender(config, *carrier->sockets);
     parts->clock = std::make_shared<const NodeClock>(std::move(config.clock));
     parts->loop = std::make_shared<StepLoop>(
         StepLoop::Machine{*parts->strand, parts->mailbox, parts->clock, std::move(carrier->carrier)},
@@ -252,6 +279,14 @@ Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
     auto run = [this, started = std::move(started), keep_alive = std::move(owner)]() mutable {
         const EngineThread::Work at_work;
         current_engine = this;
+        // The log is limited, because any peer may send messages that make a handler throw.
+        LimitedLog log(std::move(parts_->log));
+        const auto log_exception = [&](CallbackKind kind, std::string_view what) {
+            log.renew_if_due(now());
+            log.write(LogLevel::error, "a callback ({callback}) threw: {error}",
+                      {{"callback", callback_name(kind)}, {"error", what}});
+        };
+        const LoggedExceptions logged(log_exception);
         parts_->loop->start();
         parts_->loop->open();
         started.set_value();
@@ -285,6 +320,8 @@ void AsioEngine::post(Completion<> command) {
 }
 
 void AsioEngine::shutdown() {
+    // Not left to the engine's thread: a callback there may wait for a lock that a sender holds.
+    if (parts_->direct_sender != nullptr && !is_left_behind()) parts_->direct_sender->stop();
     post([parts = parts_.get()](const std::error_code& refused) {
         if (!refused) parts->stop();
     });
@@ -301,7 +338,9 @@ bool AsioEngine::is_current_thread() const {
     return parts_->context != nullptr ? current_engine == this : parts_->mailbox->is_running_in_this_thread();
 }
 
-bool AsioEngine::is_on_executor() const { return parts_->context == nullptr; }
+std::shared_ptr<const GivenExecutor> AsioEngine::given_executor() const { return parts_->given_executor; }
+
+DirectSender* AsioEngine::direct_sender() const { return parts_->direct_sender.get(); }
 
 bool AsioEngine::is_left_behind() const { return parts_->mailbox->is_left_behind(); }
 

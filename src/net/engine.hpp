@@ -20,6 +20,9 @@ class Transport;
 
 namespace memberlist::net {
 
+class DirectSender;
+class GivenExecutor;
+
 struct EngineConfig {
     std::optional<Executor> executor;        // absent: our own thread
     SocketAddress bind;                      // port 0: picks a free one
@@ -106,7 +109,13 @@ public:
     virtual bool is_left_behind() const { return false; }
 
     // Whether the engine runs only while the application runs a context.
-    virtual bool is_on_executor() const { return false; }
+    bool is_on_executor() const { return given_executor() != nullptr; }
+    // The executor of that context, or null.
+    virtual std::shared_ptr<const GivenExecutor> given_executor() const { return nullptr; }
+
+    // Sends reliable messages without the engine's thread. Null unless the engine has a thread of
+    // its own, and the system's sockets, clock and entropy.
+    virtual DirectSender* direct_sender() const { return nullptr; }
 
     // Whether the engine makes progress while the calling thread waits. If not, the waiting thread
     // must drive it with run_until().

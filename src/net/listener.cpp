@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::chrono::milliseconds pause_min{5};
 constexpr std::chrono::milliseconds pause_max{1000};
+constexpr std::chrono::milliseconds pause_of_observer{2};
 
 // Limits how long refusing connections can occupy the strand.
 constexpr int refused_per_turn = 256;
@@ -74,6 +75,7 @@ void Listener::wait() {
 void Listener::on_ready(std::error_code error) {
     if (!socket_.is_open()) return;
     if (error) return on_error(error);
+    if (!may_accept()) return pause(pause_of_observer);
     Newcomers newcomers = accept_some(strand_, socket_, error);
     // If some connections were accepted before the error, report them, and leave the error to the
     // next call of on_ready().
@@ -89,10 +91,19 @@ void Listener::on_ready(std::error_code error) {
 
 void Listener::on_error(const std::error_code& error) {
     // Start the timer first, because a std::bad_alloc may interrupt the rest of this function.
-    pause_timer_->wait_until(std::chrono::steady_clock::now() + backoff_.next(),
-                             calling<&Listener::on_pause_over>(shared_from_this()), &waiting_);
+    pause(backoff_.next());
     if (error == std::errc::too_many_files_open) refuse_waiting();
     log_.error("Error accepting TCP connection: {error}", {{"error", error}});
+}
+
+// A std::bad_alloc must not escape, because no wait is pending at this point.
+bool Listener::may_accept() try { return observer_.may_accept(); } catch (const std::bad_alloc&) {
+    return false;
+}
+
+void Listener::pause(std::chrono::milliseconds time) {
+    pause_timer_->wait_until(std::chrono::steady_clock::now() + time,
+                             calling<&Listener::on_pause_over>(shared_from_this()), &waiting_);
 }
 
 void Listener::on_pause_over(std::error_code) {

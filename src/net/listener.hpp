@@ -27,6 +27,9 @@ class Listener : public std::enable_shared_from_this<Listener> {
 public:
     struct Observer {
         virtual ~Observer() = default;
+        // If false, connections stay in the system's backlog, and the listener asks again in a
+        // moment.
+        virtual bool may_accept() { return true; }
         virtual void on_accepted(Socket socket, const SocketAddress& from) = 0;
     };
 
@@ -39,6 +42,8 @@ public:
 private:
     void wait();
     void on_ready(std::error_code error);
+    bool may_accept();
+    void pause(std::chrono::milliseconds time);
     void on_pause_over(std::error_code error);
     void on_error(const std::error_code& error);
     void refuse_waiting();

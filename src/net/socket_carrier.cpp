@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/reserve_room.hpp"
+#include "net/steady_now.hpp"
 #include "wire/message.hpp"
 
 namespace memberlist::net {
@@ -45,6 +46,7 @@ void SocketCarrier::stop_accepting() { acceptor_->close(); }
 void SocketCarrier::close() {
     udp_->close();
     waiting_.clear();
+    undecided_.clear();
     lingering_.close_all();
     for (const auto& stream : std::exchange(streams_, {})) stream.second->abort();
 }
@@ -73,6 +75,12 @@ void SocketCarrier::finish(StreamId id, std::optional<Duration> wanted_for) {
     with_stream(id, [&](auto& stream) { stream.finish(wanted_for); });
 }
 
+void SocketCarrier::linger(os::Socket socket, int family) {
+    std::error_code error;
+    Socket adopted = strand_.adopt(socket, family, Socket::Kind::stream, error);
+    if (!error) lingering_.add(std::move(adopted));
+}
+
 void SocketCarrier::abort(StreamId id) {
     if (is_adopting_) with_stream(id, [](auto& stream) { stream.reset(); });
     with_stream(id, [](auto& stream) { stream.abort(); });
@@ -91,8 +99,24 @@ void SocketCarrier::on_accepted(Socket socket, const SocketAddress& from) {
     const bool waits = admission == Admission::busy || waiting_.contains(from.ip) ||
                        (admission == Admission::full && has_sent_message(socket));
     Newcomer newcomer{std::move(socket), from};
-    if (!waits) return adopt(newcomer);
-    if (auto excess = waiting_.add(from.ip, std::move(newcomer))) adopt(*excess);
+    if (waits) {
+        if (auto excess = waiting_.add(from.ip, std::move(newcomer))) adopt(*excess);
+        return;
+    }
+    // Members that join at once may all connect before any of them speaks, and then look like a
+    // flood of idle connections. So we hesitate before we refuse one. Further connections stay in
+    // the system's backlog meanwhile, where a real flood costs no descriptors.
+    const bool hesitates =
+        admission == Admission::full && (!undecided_.empty() || hesitations_.take(steady_now()));
+    if (hesitates) return undecided_.push_back(std::move(newcomer));
+    adopt(newcomer);
+}
+
+// Returns false if we still hesitate over a stream.
+bool SocketCarrier::decide_again() {
+    for (Newcomer& newcomer : std::exchange(undecided_, {}))
+        on_accepted(std::move(newcomer.socket), newcomer.from);
+    return undecided_.empty();
 }
 
 void SocketCarrier::adopt(Newcomer& newcomer) {
@@ -121,7 +145,7 @@ bool SocketCarrier::resume() {
     }
     waiting_.admit([&](const IpAddress& from) { return has_place(from); },
                    [&](Newcomer& next) { adopt(next); });
-    return !paused_.empty() || !waiting_.empty();
+    return !decide_again() || !paused_.empty() || !waiting_.empty();
 }
 
 void SocketCarrier::on_connected(StreamId id) { observer().on_connected(id); }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <unordered_map>
 
+#include "base/rate_limit.hpp"
 #include "net/bound_sockets.hpp"
 #include "net/carrier.hpp"
 #include "net/listener.hpp"
@@ -22,6 +23,8 @@ public:
                   const Logger& log);
 
     void report_refusals() { udp_->report_refusals(); }
+    // Takes over a connected socket to which a message has been written; see LingeringSockets.
+    void linger(os::Socket socket, int family);
     void start() override;
     void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
               Counters& counters) override;
@@ -42,6 +45,7 @@ private:
 
     void on_datagrams(std::span<const InboundDatagram> datagrams) override;
     void on_refused(const SocketAddress& to) override { observer().on_refused(to); }
+    bool may_accept() override { return decide_again(); }
     void on_accepted(Socket socket, const SocketAddress& from) override;
     void on_connected(StreamId id) override;
     bool may_read(StreamId id) override;
@@ -50,6 +54,7 @@ private:
     void on_end(StreamId id) override;
     void on_closed(StreamId id, std::error_code error) override;
 
+    bool decide_again();
     void adopt(Newcomer& newcomer);
     StreamConnection& add_stream(StreamId id, Socket socket);
     template <class Call>
@@ -61,6 +66,11 @@ private:
     std::unordered_map<StreamId, std::shared_ptr<StreamConnection>> streams_;
     std::unique_ptr<std::uint8_t[]> read_buffer_;
     WaitingStreams<Newcomer> waiting_;
+    // Streams that we would have to refuse now. We accept no others until we have decided on these.
+    std::vector<Newcomer> undecided_;
+    // Each hesitation lasts a millisecond or two. With this limit, a flood of idle connections
+    // delays the streams of others by a quarter of a second at most.
+    RateLimit hesitations_{125};
     LingeringSockets lingering_;
     // Streams that may not be read at present. Some of them may have ended meanwhile.
     std::vector<StreamId> paused_;

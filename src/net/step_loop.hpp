@@ -24,6 +24,7 @@
 #include "net/memory_shortage.hpp"
 #include "net/refusals.hpp"
 #include "net/resolver.hpp"
+#include "net/steady_now.hpp"
 #include "security/system_entropy.hpp"
 
 namespace memberlist::net {
@@ -41,7 +42,7 @@ public:
     explicit NodeClock(std::shared_ptr<Clock> given) : given_(std::move(given)) {}
 
     TimePoint now() const {
-        if (given_ == nullptr) return TimePoint(std::chrono::steady_clock::now().time_since_epoch());
+        if (given_ == nullptr) return steady_now();
         const Duration::rep shown = std::min(given_->now(), end).time_since_epoch().count();
         Duration::rep latest = latest_.load(std::memory_order_relaxed);
         while (latest < shown && !latest_.compare_exchange_weak(latest, shown, std::memory_order_relaxed)) {

@@ -5,6 +5,7 @@
 
 #include "base/overloaded.hpp"
 #include "net/descriptor_limit.hpp"
+#include "net/steady_now.hpp"
 #include "os/process.hpp"
 
 namespace memberlist::net {
@@ -114,8 +115,7 @@ bool TransportCarrier::note_dropped() {
     if (dropped.total() == 0) return false;
     over_limit_ += dropped.total();
     metrics_.count("memberlist.drops", {"reason", errc_name(Errc::limit_exceeded)}, dropped.total());
-    const bool is_warning =
-        drop_warnings_.take(TimePoint(std::chrono::steady_clock::now().time_since_epoch()));
+    const bool is_warning = drop_warnings_.take(steady_now());
     const LogField counts[] = {{"packets", dropped.packets}, {"streams", dropped.streams}};
     log_.write(is_warning ? LogLevel::warn : LogLevel::debug,
                "the transport's inbox is full, dropped {packets} packets and {streams} streams",
@@ -173,8 +173,7 @@ void TransportCarrier::flush_datagrams(std::vector<TransportInbox::Packet>& pack
 
 void TransportCarrier::on_accepted(TransportInbox::Accepted& accepted) {
     const IpAddress from = accepted.from.ip;
-    if (observer().admission(from) != endpoint::Admission::busy && !waiting_.contains(from))
-        return adopt(accepted);
+    if (has_place(from) && !waiting_.contains(from)) return adopt(accepted);
     const TransportInbox::Stream stream = accepted.stream;
     const auto excess = waiting_.add(from, stream);
     set_paused(accepted.hold.get(), true);

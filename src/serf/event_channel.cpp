@@ -23,6 +23,6 @@ ReadId ChannelReader::reserve() { return queue_->reserve(); }
 void ChannelReader::start_wait(ReadId id, Completion<> ready) { queue_->start_wait(id, std::move(ready)); }
 void ChannelReader::cancel_next(ReadId id) { queue_->cancel_next(id); }
 std::optional<serf::EventChannel::Record> ChannelReader::try_next() { return queue_->try_next(); }
-void ChannelReader::warn() const { queue_->warn_of_plain_handler(); }
+std::optional<Executor> ChannelReader::executor() const { return queue_->given_executor(); }
 
 }  // namespace memberlist::detail

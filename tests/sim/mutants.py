@@ -105,7 +105,7 @@ MUTANTS = [
     ("timers that stop for good when they are over a minute late", "src/core/swim.cpp",
      "    if (next <= now) next +=", "    if (now - next > std::chrono::seconds(61)) return;\n    if (next <= now) next +="),
     ("messages on streams that are read but not announced", "src/endpoint/streams/answering.cpp",
-     "if (!payload_.empty()) effects_.push(", "if (payload_.size() > 1'000'000) effects_.push("),
+     "if (payload_.empty()) return Next::finish;", "if (payload_.size() <= 1'000'000) return Next::finish;"),
     ("members whose versions do not fit are admitted", "src/core/rules/membership.cpp",
      "    if (must_be_sound && !has_compatible_versions(claim)) return std::nullopt;\n", ""),
     ("lost members that have never answered are looked for", "src/core/state/lost_members.cpp",

@@ -151,6 +151,10 @@ public:
         return std::make_shared<AsioReactor<Strand>>(Strand(executor_));
     }
     const void* native(AsioKind kind) const override { return kind == asio_kind ? &executor_ : nullptr; }
+    std::shared_ptr<const Scheduler> untracked() const override {
+        return std::make_shared<AsioScheduler>(
+            io::prefer(executor_, io::execution::outstanding_work.untracked));
+    }
 
     void post(Task task) const override { io::post(executor_, std::move(task)); }
     std::shared_ptr<void> track_work() const override {

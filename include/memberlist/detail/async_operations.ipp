@@ -53,6 +53,17 @@ auto initiate_with(Token&& token, Initiation initiation, Args... args) {
     }
 }
 
+// Calls `start` with `handler`. A plain handler is first bound to the executor that the node of
+// `source` got from create_on(), if any, just as a socket's handler runs on the socket's executor.
+template <class Source, class Handler, class Start>
+void start_on_executor_of(const Source& source, Handler handler, Start start) {
+    if constexpr (is_plain_handler<Handler>) {
+        if (const std::optional<Executor> given = given_executor(source))
+            return start(io::bind_executor(given->value<Adapter>(), std::move(handler)));
+    }
+    start(std::move(handler));
+}
+
 // Posts the handler to its executor when the operation ends. Keeps the node alive until the handler
 // is about to run. Otherwise the node's own thread might destroy the last Memberlist copy, and
 // nobody could wait for that thread to end.
@@ -78,6 +89,9 @@ private:
     using Held = Pending<Handler, Memberlist>;
     Claim<Held> claim_;
 };
+
+template <class Form, class Record, class Stream, class Handler>
+void start_next_event(const Stream& events, Handler handler);
 
 // One async_next(): waits, without blocking a thread, until an event is queued, then takes it on
 // the handler's executor. `Stream` is an EventStream, or has the same functions.
@@ -114,6 +128,14 @@ private:
         const auto read = pending->source().value_or(nullptr);
         if (read == nullptr) return;
         if (read->is_canceled) return complete(*pending, Errc::operation_canceled, {});
+        if constexpr (is_plain_handler<Handler>) {
+            // Serf's EventChannel may have got its node only after this read began.
+            if (given_executor(read->events)) {
+                if (const auto parts = pending->take())
+                    start_next_event<Form, Record>(read->events, std::move(parts->handler));
+                return;
+            }
+        }
         if (error) return complete(*pending, error, {});
         auto record = read->events.try_next();
         if (!record) return wait(pending);  // another reader took the event
@@ -128,6 +150,13 @@ private:
     }
 };
 
+template <class Form, class Record, class Stream, class Handler>
+void start_next_event(const Stream& events, Handler handler) {
+    start_on_executor_of(events, std::move(handler), [&](auto bound) {
+        NextEvent<decltype(bound), Form, Stream, Record>::start(events, std::move(bound));
+    });
+}
+
 // Starts an operation: calls `start` with the node, `args`, a completion and an id. The id is
 // reserved, and cancellation is connected to it, before `start` is called.
 template <class... Results, class Token, class Start, class... Args>
@@ -136,8 +165,10 @@ auto initiate(const Memberlist& list, Token&& token, Start start, Args... args) 
         std::forward<Token>(token),
         [start](auto handler, auto form, Memberlist node, Args... given) {
             const OpId id = node.reserve();
-            if constexpr (is_plain_handler<decltype(handler)>) warn_of_plain_handler(node);
-            Handover<decltype(handler), decltype(form), Results...> done(node, id, std::move(handler));
+            Completion<Results...> done;
+            start_on_executor_of(node, std::move(handler), [&](auto bound) {
+                done = Handover<decltype(bound), decltype(form), Results...>(node, id, std::move(bound));
+            });
             start(node, std::move(given)..., std::move(done), id);
         },
         list, std::move(args)...);
@@ -147,10 +178,8 @@ template <class Record, class Stream, class Token>
 auto initiate_next(const Stream& stream, Token&& token) {
     return initiate_with<Record>(
         std::forward<Token>(token),
-        [](auto handler, auto form, Stream events) {
-            if constexpr (is_plain_handler<decltype(handler)>) warn_of_plain_handler(events);
-            NextEvent<decltype(handler), decltype(form), Stream, Record>::start(std::move(events),
-                                                                                std::move(handler));
+        [](auto handler, auto form, const Stream& events) {
+            start_next_event<decltype(form), Record>(events, std::move(handler));
         },
         stream);
 }

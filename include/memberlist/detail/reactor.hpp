@@ -101,6 +101,8 @@ public:
     // Returns a pointer to the any_io_executor if it belongs to the Asio `kind`, and null
     // otherwise.
     virtual const void* native(AsioKind kind) const = 0;
+    // Returns the same executor, in a form that does not count as work of its context.
+    virtual std::shared_ptr<const Scheduler> untracked() const = 0;
 
     // --- for a StandInExecutor, which lets another Asio use this executor ---
     virtual void post(Task task) const = 0;

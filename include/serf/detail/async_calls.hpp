@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "memberlist/executor.hpp"
 #include "serf/event_channel.hpp"
 #include "serf/serf.hpp"
 
@@ -24,8 +25,8 @@ public:
     std::optional<serf::EventChannel::Record> try_next();
 
 private:
-    friend void warn_of_plain_handler(const ChannelReader& events) { events.warn(); }
-    void warn() const;
+    friend std::optional<Executor> given_executor(const ChannelReader& events) { return events.executor(); }
+    std::optional<Executor> executor() const;
 
     std::shared_ptr<ChannelQueue> queue_;
 };

@@ -378,17 +378,7 @@ void Membership::announce_self(TimePoint now, Effects& out, const std::optional<
     const std::size_t meta_limit =
         AliveMessage::meta_room(context_.local.name.size(), context_.budget.message_bytes_max());
     if (context_.questions.delegate != nullptr) meta = context_.questions.delegate->node_meta(meta_limit);
-    if (meta.size() > meta_limit) {
-        // We truncate oversized metadata, where Go panics (memberlist.go setAlive and UpdateNode).
-        context_.peer_log.drop(Errc::message_too_large, "node metadata exceeds the limit and was truncated",
-                               {{"bytes", meta.size()}});
-        if (metadata_warnings_.take(now))
-            context_.log.warn(
-                "the metadata of Delegate::node_meta() has {bytes} bytes, so the other members get only the "
-                "first {limit}",
-                {{"bytes", meta.size()}, {"limit", meta_limit}});
-        meta.resize(meta_limit);
-    }
+    MEMBERLIST_ASSERT(meta.size() <= meta_limit);  // api::NodeDelegate has refused longer metadata
     const bool is_first = context_.incarnation == 0;
     const std::uint32_t incarnation =
         refutation_.raise_above(is_first ? context_.local.first_incarnation - 1 : 0);

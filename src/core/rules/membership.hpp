@@ -14,7 +14,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/rate_limit.hpp"
 #include "core/gossip/broadcaster.hpp"
 #include "core/rules/corrections.hpp"
 #include "core/rules/failure_rules.hpp"
@@ -143,7 +142,6 @@ private:
     NameConflicts conflicts_;
     // Caches the last versions found compatible. Usually all members have the same versions.
     std::optional<ProtocolVersions> last_compatible_;
-    RateLimit metadata_warnings_{1, std::chrono::minutes(1)};
 };
 
 }  // namespace memberlist::core

@@ -85,7 +85,10 @@ Next Answering::deliver(const StreamHandle& stream, const wire::UserData& user) 
     payload_.reserve(user.payload.size());
     append(payload_, rest.first(std::min(rest.size(), copied_per_slice)));
     if (payload_.size() < user.payload.size()) return Next::more;
-    if (!payload_.empty()) effects_.push(core::Announce{UserMessage{std::move(payload_), stream.peer()}});
+    if (payload_.empty()) return Next::finish;
+    const bool may_wait = swim_.state().policy.user_messages_may_wait;
+    effects_.push(core::Announce{UserMessage{std::move(payload_), stream.peer()},
+                                 may_wait ? core::Waiting::from_stream : core::Waiting::never});
     return Next::finish;
 }
 

@@ -12,6 +12,8 @@ namespace memberlist::api::waiting_messages_test {
 using namespace std::chrono_literals;
 using Texts = std::vector<std::string>;
 
+constexpr std::size_t stream_bytes_max = 64 << 20;
+
 // With a probe_timeout of 500 ms, the share of a step or turn is 25 ms.
 struct SlowNode final : WaitingMessages::Host {
     explicit SlowNode(Duration work_) : work(work_) {}
@@ -30,7 +32,12 @@ struct SlowNode final : WaitingMessages::Host {
     void step(const Texts& messages) {
         spent = {};
         queue.on_step();
-        for (const std::string& text : messages) queue.on_message({to_bytes(text), {}});
+        for (const std::string& text : messages) queue.on_packet({to_bytes(text), {}});
+    }
+    void stream(const std::string& text) {
+        spent = {};
+        queue.on_step();
+        queue.on_stream({to_bytes(text), {}});
     }
     // Returns how many messages the turn has reported.
     std::size_t turn() {
@@ -52,7 +59,7 @@ struct SlowNode final : WaitingMessages::Host {
     std::map<Errc, std::uint64_t> dropped;
     test::LogRecorder log;
     const Logger logger = log.logger();
-    WaitingMessages queue{*this, logger, 500ms};
+    WaitingMessages queue{*this, logger, 500ms, stream_bytes_max};
 };
 
 TEST_CASE("messages for a quick handler never wait") {
@@ -178,6 +185,45 @@ TEST_CASE("32 MiB of messages wait, and each one that is reported makes room") {
     REQUIRE(node.queue.report_next());
     node.step({large});
     CHECK(node.dropped[Errc::limit_exceeded] == 1);
+}
+
+TEST_CASE("messages from streams wait for a slow handler, in order with those from packets") {
+    SlowNode node(500ms);
+    for (const char* const text : {"a", "b", "c", "d"}) node.stream(text);
+    node.step({"packet"});
+    node.stream("e");
+    CHECK(node.reported == Texts{"a", "b"});
+    node.finish();
+    CHECK(node.reported == Texts{"a", "b", "c", "d", "packet", "e"});
+}
+
+TEST_CASE("messages from packets and from streams do not take each other's room") {
+    SlowNode node(30ms);
+    const std::string large(1 << 20, 'x');
+    node.step({"a", "b"});
+    for (int i = 0; i < 40; ++i) node.stream(large);
+    node.step(Texts(31, large));
+    for (int i = 0; i < 20; ++i) node.stream(large);
+    CHECK(node.reported == Texts{"a"});
+    CHECK(node.dropped.empty());
+    CHECK(node.log.lines.empty());
+}
+
+TEST_CASE("a full queue drops no message from a stream, but calls the handler until there is room") {
+    SlowNode node(30ms);
+    node.step({"a", "b"});
+    Texts expected{"a", "b"};
+    for (int i = 0; i < 70; ++i) {
+        std::string text = expected.emplace_back("large " + std::to_string(10 + i));
+        text.resize(1 << 20);
+        node.stream(text);
+    }
+    CHECK(node.reported.size() == 2 + 7);  // 63 MiB and their entries fit
+    REQUIRE(node.log.lines.size() == 1);
+    CHECK(node.log.lines[0].ends_with("limits.held_bytes is reached"));
+    node.finish();
+    CHECK(node.reported == expected);
+    CHECK(node.dropped.empty());
 }
 
 TEST_CASE("a shutdown counts the messages that still wait, and warns only if there are any") {

@@ -149,8 +149,9 @@ TEST_CASE("the heirs of a second leave get a whole probe_timeout") {
     Story s;
     s.join_and_write();
     const TimePoint first = s.network.now();
-    s.start_leave(no_timeout);
+    const OpId leave = s.start_leave(no_timeout);
     s.network.run_for(50ms);
+    s.writer->cancel(leave);
     REQUIRE(s.writer->join(Lines{"a", "b"}));
     s.network.run_for(first + 400ms - s.network.now());
     s.b->seen.clear();
@@ -261,15 +262,14 @@ TEST_CASE("two leaves share one hand-over, during which no message is accepted")
     CHECK(s.a->has_seen_hand_over());
 }
 
-TEST_CASE("a join does not overtake a hand-over") {
+TEST_CASE("a join does not disturb a hand-over") {
     Story s;
     s.join_and_write();
     s.start_leave(5s);
-    REQUIRE(s.writer->join("a"));
+    CHECK(s.writer->join("a").error().code == Errc::shutting_down);
     s.network.run_for(10s);
     CHECK(s.results.size() == 1);
-    CHECK(s.b->node->is_alive("writer"));
-    CHECK(s.writer->post("a", "news", "back"));
+    CHECK(s.b->has_seen_hand_over());
 }
 
 }  // namespace

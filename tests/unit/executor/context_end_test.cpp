@@ -137,7 +137,7 @@ TEST_CASE("a table, a request and another context's handler may outlive the node
     CHECK(witness.calls() == 1);
 }
 
-TEST_CASE("a node that has stopped keeps no copy of its executor") {
+TEST_CASE("a node that has stopped keeps no executor that counts as work") {
     Server server;
     const auto counting_as_work = [&] {
         return asio::prefer(server.context.get_executor(), asio::execution::outstanding_work.tracked);

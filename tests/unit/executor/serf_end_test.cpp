@@ -179,23 +179,5 @@ TEST_CASE("a callback that would wait for its node's channel gets would_deadlock
     CHECK(outcome.get_future().get() == Errc::would_deadlock);
 }
 
-TEST_CASE("a Serf node on an executor warns about a plain handler that reads its channel") {
-    const serf::EventChannel events;
-    bool has_warned = false;
-    serf::Config config = serf_config("a");
-    config.events = events;
-    config.node.log = [&](const LogRecord& record) {
-        has_warned = has_warned || render(record).find("bind_executor") != std::string::npos;
-    };
-    Server server;
-    const serf::Serf node =
-        serf::Serf::create(config,
-                           std::bind_front(Memberlist::create_on, Executor(server.context.get_executor())))
-            .value();
-    const auto has_read = std::make_shared<std::atomic<bool>>(false);
-    async_next(events, [has_read](const auto&...) { *has_read = true; });
-    CHECK(server.run_until([&] { return has_warned && *has_read; }));
-}
-
 }  // namespace
 }  // namespace memberlist::test::serf_end_test

@@ -117,7 +117,7 @@ TEST_CASE("a leave follows the waiting messages, unless they take more than a fi
     CHECK(pair.seen == expected);
 }
 
-TEST_CASE("a message from a stream passes the waiting messages") {
+TEST_CASE("a message from a stream waits behind the messages from packets") {
     Pair pair;
     pair.start(pair.server.create(pair.slow_config()));
     pair.send_messages(20);
@@ -125,7 +125,21 @@ TEST_CASE("a message from a stream passes the waiting messages") {
     pair.other->start_send_reliable(pair.slow->local_node(), to_bytes("stream"), 1h, [](std::error_code) {});
     pair.server.poll();
     CHECK(pair.seen.size() == 21);
-    CHECK(pair.position_of("stream") < 20);
+    CHECK(pair.position_of("stream") == 20);
+}
+
+TEST_CASE("a node goes on reading streams while their messages wait for a slow handler") {
+    Pair pair;
+    pair.work = 500ms;
+    Config config = pair.slow_config();
+    config.tcp_timeout = config.probe_interval = 1h;
+    pair.start(pair.server.create(config));
+    for (int i = 0; i < 8; ++i)
+        pair.other->start_send_reliable(pair.slow->local_node(), to_bytes("job"), 1h, [](std::error_code) {});
+    pair.run_until_seen(3);
+    CHECK(pair.slow->stats().user_messages_received == 8);
+    pair.server.poll();
+    CHECK(pair.seen == Texts(8, "job"));
 }
 
 TEST_CASE("the messages of a Serf node never wait, so no leave passes them") {

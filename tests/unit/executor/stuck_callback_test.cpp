@@ -10,7 +10,13 @@ TEST_CASE(
     "calls under a lock that a callback wants give up, their sends are dropped, and the leave proceeds") {
     std::mutex mutex;
     LoopbackNode peer("peer");
-    Memberlist node = Memberlist::create(quick_config("a")).value();
+    // With a clock of its own, the node sends reliable messages on its thread.
+    struct SteadyClock final : Clock {
+        TimePoint now() override { return TimePoint(std::chrono::steady_clock::now().time_since_epoch()); }
+    };
+    Config config = quick_config("a");
+    config.clock = std::make_shared<SteadyClock>();
+    Memberlist node = Memberlist::create(config).value();
     REQUIRE(node.join(peer.address()));
     std::unique_lock lock(mutex);
     node.defer([&](std::error_code) { const std::lock_guard wanted(mutex); });

@@ -88,6 +88,21 @@ TEST_CASE("messages on more sockets than there are places all arrive") {
     CHECK(node.runs_until([&] { return node.arrived == 10; }));
 }
 
+TEST_CASE("joins that all connect before any of them speaks are all served") {
+    Receiver node;
+    std::list<tcp::socket> joiners;
+    while (joiners.size() < 20) joiners.push_back(node.connect());
+    // The node takes the first, and then meets the next ones while all are silent.
+    while (node.list.stats().streams_accepted == 0) node.room.context.run_one();
+    Bytes request;
+    wire::encode(wire::PushPull{.join = true, .nodes = {}, .user_state = {}}, request);
+    for (tcp::socket& joiner : joiners) asio::write(joiner, asio::buffer(request));
+    CHECK(node.runs_until([&] {
+        return std::ranges::all_of(joiners, [](const tcp::socket& joiner) { return joiner.available() > 0; });
+    }));
+    CHECK(node.list.stats().drops.empty());
+}
+
 TEST_CASE("a sender that gets no place before it has written is told") {
     Receiver node;
     const tcp::socket silent = node.connect();

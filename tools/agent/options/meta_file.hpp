@@ -14,7 +14,7 @@ namespace memberlist::agent {
 Result<std::string> read_meta_file(const std::string& path, Pipes pipes = Pipes::read);
 
 // Refuses metadata that does not fit into the gossip packets of a node with this configuration.
-// Without this check, the node would truncate the metadata that the agent's delegate supplies.
+// The agent's delegate must not supply such metadata, which the node would refuse at every update.
 // Error: `invalid_argument`.
 Result<void> check_meta(Config config, std::string_view meta);
 
