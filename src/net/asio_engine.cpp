@@ -105,7 +105,6 @@ void fit_streams(EngineConfig& config) {
 struct BoundCarrier {
     std::unique_ptr<Carrier> carrier;
     SocketAddress bound;
-    SocketCarrier* sockets = nullptr;  // the same as `carrier`, unless that is a transport
 };
 
 Result<BoundCarrier> bind_carrier(const Strand& strand, const std::shared_ptr<Mailbox>& mailbox,
@@ -137,8 +136,7 @@ Result<BoundCarrier> bind_carrier(const Strand& strand, const std::shared_ptr<Ma
     auto carrier =
         std::make_unique<SocketCarrier>(strand, std::move(*sockets), waiting_max, lingering_max, config.log);
     if (swim.detect_closed_ports) carrier->report_refusals();
-    SocketCarrier* const own = carrier.get();
-    return BoundCarrier{std::move(carrier), bound, own};
+    return BoundCarrier{std::move(carrier), bound};
 }
 
 }  // namespace
@@ -173,20 +171,32 @@ struct AsioEngine::Parts {
     std::shared_ptr<StepLoop> loop;
     std::unique_ptr<Timer> context_watch;  // null with a thread of our own
     std::unique_ptr<DirectSender> direct_sender;
+    std::unique_ptr<Timer> tidy_up_timer;  // null without a `direct_sender`
+    StandingOperation tidying_up;
+    Metrics metrics;
 
-    // `sockets` belongs to `loop`.
-    void add_direct_sender(const EngineConfig& config, SocketCarrier& sockets) {
-        const auto collect = [this, &sockets, metrics = config.metrics](std::error_code) {
-            if (loop->is_stopped()) return;
-            direct_sender->collect(metrics,
-                                   [&](os::Socket socket, int family) { sockets.linger(socket, family); });
-        };
-        direct_sender =
-            std::make_unique<DirectSender>(config.endpoint, lingering_sockets_max(os::descriptors_max()),
-                                           [this, collect] { mailbox->post({.command = collect}); });
+    void add_direct_sender(const EngineConfig& config) {
+        metrics = config.metrics;
+        tidy_up_timer = strand->make_timer();
+        direct_sender = std::make_unique<DirectSender>(
+            config.endpoint, lingering_sockets_max(os::descriptors_max()),
+            [this] { mailbox->post({.command = [this](std::error_code) { tidy_up(); }}); });
+    }
+    // Repeats itself while the direct sender has sockets. The handler need not own this object,
+    // because the engine's thread does.
+    void tidy_up() {
+        if (loop->is_stopped() || !direct_sender->tidy_up(metrics)) return;
+        const WaitHandler again{std::shared_ptr<void>(std::shared_ptr<void>(), this),
+                                [](void* parts, int) { static_cast<Parts*>(parts)->tidy_up(); }};
+        tidy_up_timer->wait_until(std::chrono::steady_clock::now() + std::chrono::milliseconds(10), again,
+                                  &tidying_up);
     }
 
     void stop() {
+        if (direct_sender != nullptr) {
+            tidy_up();  // for the last counts
+            tidy_up_timer->cancel();
+        }
         loop->stop();
         if (context_watch != nullptr) context_watch->cancel();
         if (context != nullptr) context->release();
@@ -204,6 +214,9 @@ struct AsioEngine::Parts {
 
 Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineListener& listener) {
     auto parts = std::make_unique<Parts>(config.executor);
+    // The application's Clock may stand still, and its Entropy expects calls on the node's thread.
+    const bool sends_directly = !config.executor && config.transport == nullptr && config.clock == nullptr &&
+                                config.entropy == nullptr;
     auto carrier = bind_carrier(*parts->strand, parts->mailbox, config);
     if (!carrier) return carrier.error();
     const auto advertised = advertise_address(config.advertise, carrier->bound, config.log);
@@ -221,10 +234,7 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
     warn_about_plaintext(config, *advertised);
     warn_about_refusal(config, *advertised);
     warn_about_family(config, carrier->bound, *advertised);
-    // The application's Clock may stand still, and its Entropy expects calls on the node's thread.
-    if (!config.executor && carrier->sockets != nullptr && config.clock == nullptr &&
-        config.entropy == nullptr)
-        parts->add_direct_sender(config, *carrier->sockets);
+    if (sends_directly) parts->add_direct_sender(config);
     parts->clock = std::make_shared<const NodeClock>(std::move(config.clock));
     parts->loop = std::make_shared<StepLoop>(
         StepLoop::Machine{*parts->strand, parts->mailbox, parts->clock, std::move(carrier->carrier)},

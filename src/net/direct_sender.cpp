@@ -26,6 +26,10 @@ namespace {
 // much as sending a small message.
 constexpr std::size_t spare_contexts_max = 4;
 
+// How long a written socket waits for its receiver to close: usually, and if its place is needed.
+constexpr Duration written_time_max = std::chrono::seconds(2);
+constexpr Duration written_time_min = std::chrono::milliseconds(500);
+
 }  // namespace
 
 // The event loop in which one caller waits.
@@ -57,6 +61,7 @@ public:
 
     const int family;
     os::Socket handle = os::no_socket;
+    TimePoint written{};
 
 private:
     ClosedInChildren closed_in_children_;
@@ -66,10 +71,8 @@ private:
 class DirectSender::Call {
 public:
     // `context` is in the sender's `in_use_`.
-    Call(DirectSender& sender, std::list<Context>::iterator context, Duration timeout)
-        : sender_(sender),
-          context_(context),
-          end_(deadline_after(steady_now(), timeout).value_or(TimePoint::max())) {}
+    Call(DirectSender& sender, std::list<Context>::iterator context, TimePoint end)
+        : sender_(sender), context_(context), end_(end) {}
     ~Call();
     Call(const Call&) = delete;
     Call& operator=(const Call&) = delete;
@@ -162,6 +165,7 @@ Result<void> DirectSender::Call::dial_and_write(Stream& stream, const RawAddress
 
 DirectSender::Call::~Call() {
     if (!is_written_) socket_.clear();
+    for (OpenSocket& socket : socket_) socket.written = steady_now();
     std::unique_lock lock(sender_.mutex_);
     for (const auto count : {&Counts::messages, &Counts::dials, &Counts::encryptions, &Counts::bytes})
         sender_.total_.*count += counts_.*count;
@@ -172,23 +176,28 @@ DirectSender::Call::~Call() {
     } else {
         sender_.in_use_.erase(context_);
     }
-    sender_.call_ended_.notify_all();
-    if (std::exchange(sender_.is_collect_due_, true)) return;
+    sender_.changed_.notify_all();
+    if (std::exchange(sender_.is_tidy_up_due_, true)) return;
     try {
-        sender_.ask_for_collect_();
+        sender_.ask_for_tidy_up_();
     } catch (const std::bad_alloc&) {
-        sender_.is_collect_due_ = false;  // the next call asks again
+        sender_.is_tidy_up_due_ = false;  // the next call asks again
     }
 }
 
 DirectSender::DirectSender(endpoint::EndpointConfig config, std::size_t written_max,
-                           std::function<void()> ask_for_collect)
-    : config_(std::move(config)), written_max_(written_max), ask_for_collect_(std::move(ask_for_collect)) {}
+                           std::function<void()> ask_for_tidy_up)
+    : config_(std::move(config)), written_max_(written_max), ask_for_tidy_up_(std::move(ask_for_tidy_up)) {
+    polled_.reserve(written_max);
+}
 
 DirectSender::~DirectSender() = default;
 
 Result<void> DirectSender::send(const Node& to, BytesView payload, Duration timeout) try {
+    const TimePoint began = steady_now();
+    const TimePoint end = deadline_after(began, timeout).value_or(TimePoint::max());
     std::unique_lock lock(mutex_);
+    wait_for_receivers(lock, began + (end - began) / 2);
     if (is_stopped_) return Errc::shutting_down;
     if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
     if (auto checked = endpoint::SendReliable::check(config_, to, payload.size()); !checked) return checked;
@@ -198,7 +207,7 @@ Result<void> DirectSender::send(const Node& to, BytesView payload, Duration time
     const auto context = in_use_.begin();
     lock.unlock();
 
-    Call call(*this, context, timeout);
+    Call call(*this, context, end);
     Result<Bytes> framed = call.frame(payload);
     if (!framed) return framed.error();
     Result<void> delivered = call.deliver(to.address, *framed);
@@ -210,11 +219,39 @@ Result<void> DirectSender::send(const Node& to, BytesView payload, Duration time
     return Errc::limit_exceeded;
 }
 
+// Waits until there is a place for one more written socket, or the oldest has had its time. A
+// caller that outran its receiver would otherwise close most sockets first, and use up the host's
+// ports.
+void DirectSender::wait_for_receivers(std::unique_lock<Mutex>& lock, TimePoint end) {
+    const auto is_full = [this] {
+        return !written_.empty() && written_.size() + in_use_.size() >= written_max_;
+    };
+    while (is_full()) {
+        close_finished();
+        if (!is_full() || steady_now() >= std::min(end, written_.front().written + written_time_min)) return;
+        if (changed_.wait_for(lock, std::chrono::milliseconds(1), [this] { return is_stopped_; })) return;
+    }
+}
+
+// Any byte finishes a socket, too, because a receiver sends something only to refuse the message.
+void DirectSender::close_finished() {
+    polled_.clear();
+    for (const OpenSocket& socket : written_) polled_.push_back({socket.handle, POLLIN, 0});
+    const bool has_news = !polled_.empty() && os::await_sockets(polled_, {}) > 0;
+    const TimePoint now = steady_now();
+    auto socket = written_.begin();
+    for (const pollfd& state : polled_) {
+        const bool is_finished =
+            (has_news && state.revents != 0) || now - socket->written >= written_time_max;
+        socket = is_finished ? written_.erase(socket) : std::next(socket);
+    }
+}
+
 void DirectSender::stop() {
     std::unique_lock lock(mutex_);
     is_stopped_ = true;
     for (Context& context : in_use_) context.stop();
-    call_ended_.wait(lock, [this] { return in_use_.empty(); });
+    changed_.wait(lock, [this] { return in_use_.empty(); });
     spare_.clear();
     written_.clear();
 }
@@ -226,18 +263,15 @@ void DirectSender::add_to(Stats& stats) const {
     stats.encryptions += total_.encryptions;
 }
 
-void DirectSender::collect(const Metrics& metrics, FunctionRef<void(os::Socket, int)> linger) {
+bool DirectSender::tidy_up(const Metrics& metrics) {
     std::unique_lock lock(mutex_);
-    is_collect_due_ = false;
-    const Counts before = std::exchange(collected_, total_);
+    close_finished();
+    const bool has_sockets = !written_.empty();
+    is_tidy_up_due_ = has_sockets;
+    const Counts before = std::exchange(reported_, total_);
     const Counts now = total_;
-    std::list<OpenSocket> sockets = std::exchange(written_, {});
     lock.unlock();
 
-    for (OpenSocket& socket : sockets) {
-        const NoForks no_forks;
-        linger(socket.release(), socket.family);
-    }
     const auto report = [&](std::string_view metric, std::uint64_t Counts::*count) {
         if (now.*count > before.*count) metrics.count(metric, now.*count - before.*count);
     };
@@ -245,6 +279,7 @@ void DirectSender::collect(const Metrics& metrics, FunctionRef<void(os::Socket, 
     report(metric_of<&Stats::streams_dialed>, &Counts::dials);
     report(metric_of<&Stats::encryptions>, &Counts::encryptions);
     report("memberlist.tcp.sent", &Counts::bytes);
+    return has_sockets;
 }
 
 }  // namespace memberlist::net

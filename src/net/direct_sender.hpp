@@ -2,16 +2,16 @@
 // sendUserMsg). The caller does not wait for the node's thread, so it may hold a lock that a
 // callback takes.
 //
-// Framing, timeouts and counters are those of endpoint::SendReliable. What only the node's thread
-// may do waits for collect(): to tell the MetricsSink, and to let the socket linger. Thread-safe.
+// Framing, timeouts and counters are those of endpoint::SendReliable. A written socket stays open
+// until its receiver closes, for the reason given in lingering_sockets.hpp. That class cannot hold
+// it, because the node's thread may be held up. Thread-safe.
 #pragma once
 
 #include <functional>
 #include <list>
-#include <memory>
+#include <vector>
 
 #include "base/fork.hpp"
-#include "base/function_ref.hpp"
 #include "base/metrics.hpp"
 #include "endpoint/endpoint_config.hpp"
 #include "memberlist/stats.hpp"
@@ -21,10 +21,10 @@ namespace memberlist::net {
 
 class DirectSender {
 public:
-    // `ask_for_collect` arranges a call of collect(). While the node's thread is held up, at most
-    // `written_max` sockets wait for that call; older ones are closed.
+    // `ask_for_tidy_up` arranges a call of tidy_up(). At most `written_max` sockets wait for their
+    // receivers.
     DirectSender(endpoint::EndpointConfig config, std::size_t written_max,
-                 std::function<void()> ask_for_collect);
+                 std::function<void()> ask_for_tidy_up);
     ~DirectSender();
     DirectSender(const DirectSender&) = delete;
     DirectSender& operator=(const DirectSender&) = delete;
@@ -35,8 +35,9 @@ public:
     void stop();
     void add_to(Stats& stats) const;
 
-    // For the node's thread. Reports the new counts, and gives each written socket to `linger`.
-    void collect(const Metrics& metrics, FunctionRef<void(os::Socket socket, int family)> linger);
+    // For the node's thread. Reports the new counts, and closes the sockets that are done. Returns
+    // true if some are left; call it again soon then.
+    bool tidy_up(const Metrics& metrics);
 
 private:
     struct Counts {
@@ -49,18 +50,22 @@ private:
     class OpenSocket;
     class Call;
 
+    void wait_for_receivers(std::unique_lock<Mutex>& lock, TimePoint end);
+    void close_finished();
+
     const endpoint::EndpointConfig config_;
     const std::size_t written_max_;
-    const std::function<void()> ask_for_collect_;
+    const std::function<void()> ask_for_tidy_up_;
 
-    mutable Mutex mutex_;  // guards the members below
-    Condition call_ended_;
+    mutable Mutex mutex_;        // guards the members below
+    Condition changed_;          // a call has ended, or the sender has stopped
     std::list<Context> in_use_;  // one for each call of send() that is under way
     std::list<Context> spare_;
     std::list<OpenSocket> written_;  // oldest first
+    std::vector<pollfd> polled_;     // scratch, with room for `written_`
     Counts total_;
-    Counts collected_;
-    bool is_collect_due_ = false;
+    Counts reported_;
+    bool is_tidy_up_due_ = false;
     bool is_stopped_ = false;
 };
 

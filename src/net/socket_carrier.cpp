@@ -75,12 +75,6 @@ void SocketCarrier::finish(StreamId id, std::optional<Duration> wanted_for) {
     with_stream(id, [&](auto& stream) { stream.finish(wanted_for); });
 }
 
-void SocketCarrier::linger(os::Socket socket, int family) {
-    std::error_code error;
-    Socket adopted = strand_.adopt(socket, family, Socket::Kind::stream, error);
-    if (!error) lingering_.add(std::move(adopted));
-}
-
 void SocketCarrier::abort(StreamId id) {
     if (is_adopting_) with_stream(id, [](auto& stream) { stream.reset(); });
     with_stream(id, [](auto& stream) { stream.abort(); });

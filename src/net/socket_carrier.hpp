@@ -23,8 +23,6 @@ public:
                   const Logger& log);
 
     void report_refusals() { udp_->report_refusals(); }
-    // Takes over a connected socket to which a message has been written; see LingeringSockets.
-    void linger(os::Socket socket, int family);
     void start() override;
     void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
               Counters& counters) override;

@@ -46,6 +46,7 @@ Socket Strand::accept(const Socket& listening, SocketAddress& from, std::error_c
     return adopt(handle, peer.ss_family, Socket::Kind::stream, error);
 }
 
+// Wraps a system socket in a Socket. Closes `handle` after a failure.
 Socket Strand::adopt(os::Socket handle, int family, Socket::Kind kind, std::error_code& error) const {
     os::OwnedSocket owned(handle);
     Socket adopted;

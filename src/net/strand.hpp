@@ -86,10 +86,10 @@ public:
     Socket open(int family, Socket::Kind kind, std::error_code& error) const;
     // Never waits; see os::accept_socket().
     Socket accept(const Socket& listening, SocketAddress& from, std::error_code& error) const;
-    // Wraps a system socket in a Socket. Closes `handle` after a failure.
-    Socket adopt(os::Socket handle, int family, Socket::Kind kind, std::error_code& error) const;
 
 private:
+    Socket adopt(os::Socket handle, int family, Socket::Kind kind, std::error_code& error) const;
+
     std::shared_ptr<detail::Reactor> reactor_;
     Thread thread_;
 };

@@ -1,6 +1,9 @@
 // send_reliable() on the caller's thread.
 #include "net/direct_sender.hpp"
 
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
+#include <asio/read.hpp>
 #include <future>
 
 #include "support/metrics_recorder.hpp"
@@ -10,6 +13,7 @@
 namespace memberlist::test::direct_sender_test {
 namespace {
 
+using asio::ip::tcp;
 using namespace std::chrono_literals;
 
 Node at(const std::string& address) {
@@ -126,26 +130,53 @@ TEST_CASE("send_reliable() names what is wrong") {
     CHECK(node.send_reliable(to, as_bytes("text")).error().code == std::errc::connection_refused);
 }
 
-TEST_CASE("only a few written sockets wait for a node that is held up") {
-    LoopbackNode peer("peer");
+// Takes connections only when the test says so, and tells whether their sender has closed them.
+struct SlowReceiver {
+    Node node() const { return at("127.0.0.1:" + std::to_string(acceptor.local_endpoint().port())); }
+    tcp::socket accept() {
+        tcp::socket stream = acceptor.accept();
+        stream.non_blocking(true);
+        return stream;
+    }
+    static bool has_ended(tcp::socket& stream) {
+        std::array<char, 1'024> bytes{};
+        std::error_code error;
+        asio::read(stream, asio::buffer(bytes), error);
+        return error == asio::error::eof;
+    }
+
+    asio::io_context context;
+    tcp::acceptor acceptor{context, {asio::ip::address_v4::loopback(), 0}};
+};
+
+TEST_CASE("a node closes the socket of send_reliable() in the end, even if its receiver does not") {
+    SlowReceiver receiver;
+    LoopbackNode node("a");
+    for (int i = 0; i < 2; ++i) {
+        REQUIRE(node->send_reliable(receiver.node(), as_bytes("text")));
+        tcp::socket stream = receiver.accept();
+        CHECK(eventually([&] { return SlowReceiver::has_ended(stream); }));
+    }
+}
+
+TEST_CASE("a sender that has outrun its receiver waits for a while, and then closes its oldest socket") {
+    SlowReceiver receiver;
     int asked = 0;
     net::DirectSender sender({}, 3, [&] { ++asked; });
-    const auto collect = [&] {
-        int sockets = 0;
-        sender.collect({}, [&](os::Socket socket, int) {
-            os::close_socket(socket);
-            ++sockets;
-        });
-        return sockets;
-    };
-    for (int i = 0; i < 10; ++i) REQUIRE(sender.send(peer->local_node(), as_bytes("text"), no_timeout));
+    const auto began = std::chrono::steady_clock::now();
+    for (int i = 0; i < 4; ++i) REQUIRE(sender.send(receiver.node(), as_bytes("text"), no_timeout));
+    CHECK(std::chrono::steady_clock::now() - began >= 500ms);
     CHECK(asked == 1);
-    CHECK(collect() == 3);
-    REQUIRE(sender.send(peer->local_node(), as_bytes("text"), no_timeout));
+    tcp::socket oldest = receiver.accept();
+    CHECK(eventually([&] { return SlowReceiver::has_ended(oldest); }));
+
+    for (int i = 0; i < 3; ++i) receiver.accept();
+    CHECK(eventually([&] { return !sender.tidy_up({}); }));
+    REQUIRE(sender.send(receiver.node(), as_bytes("text"), no_timeout));
     CHECK(asked == 2);
     sender.stop();
-    CHECK(collect() == 0);
-    CHECK(eventually([&] { return peer.events().count<UserMessage>() == 11; }));
+    tcp::socket last = receiver.accept();
+    CHECK(eventually([&] { return SlowReceiver::has_ended(last); }));
 }
 
 }  // namespace
