@@ -90,7 +90,8 @@ struct NodeLimits {
     std::size_t accepted_streams = 256;
     /// Accepted streams from one source at a time; 1 to 65535. A source is an IPv4 address or an
     /// IPv6 /64 network. At the limit, the rule for `accepted_streams` applies among the source's
-    /// streams. In a /64 network, the address with the most streams gives up its oldest one.
+    /// streams, but only once none of them makes progress. In a /64 network, the address with the
+    /// most streams gives up its oldest one.
     ///
     /// As long as this limit is below `accepted_streams`, no single source can shut out the
     /// others. Nodes that share an address (one host, NAT) share this limit. Go: no limit.

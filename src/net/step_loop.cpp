@@ -23,6 +23,9 @@ constexpr std::chrono::milliseconds clock_look_max{1000};
 constexpr std::size_t failed_max = 64;
 constexpr int recoveries_per_step = 100;
 
+// Shorter callbacks are not worth a pass over all streams (Endpoint::on_held_up()).
+constexpr std::chrono::milliseconds hold_up_min{1};
+
 std::chrono::steady_clock::time_point to_steady(TimePoint time) {
     return std::chrono::steady_clock::time_point(time.time_since_epoch());
 }
@@ -112,8 +115,11 @@ void StepLoop::step(Engine::Input input) {
 void StepLoop::run_callbacks(FunctionRef<void()> work) {
     const DeferredExceptions deferred(given_executor());
     const EngineThread::Work at_work;
-    if (callback_timer_.measure(work) && !is_stopped_)
-        shortage_.attempt([&] { callback_timer_.warn_if_slow(telemetry_.log); });
+    if (!callback_timer_.measure(work) || is_stopped_) return;
+    shortage_.attempt([&] {
+        if (callback_timer_.spent() >= hold_up_min) endpoint_.on_held_up(callback_timer_.spent());
+        callback_timer_.warn_if_slow(telemetry_.log);
+    });
 }
 
 // Reporting a failed send may make the endpoint try other members, whose sends may fail in turn.

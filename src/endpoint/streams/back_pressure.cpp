@@ -37,14 +37,18 @@ Admission BackPressure::admission(const IpAddress& from) const {
     const auto idle = candidate(from);
     if (!idle) return Admission::busy;
     const Session& session = table.at(idle->id);
-    const Duration age = now - session.opened;
-    if (session.conversation->is_kept() || age >= limits.accepted_grace) return Admission::open;
-    // Even the stream of an address that has more than its share gets a moment to speak. In a burst
-    // of joins, its request may only be unread as yet.
-    if (idle->at_once) return age >= limits.accepted_grace / 4 ? Admission::open : Admission::busy;
+    if (session.conversation->is_kept()) return Admission::open;
     const bool is_source_busy = std::ranges::any_of(slots.by_address(from), [&](const auto& address) {
         return std::ranges::any_of(address.second, is_busy);
     });
+    // Streams that share a slow link stall in turn, each for seconds. So while a source is busy,
+    // none of its streams is closed to make room for another of its own.
+    if (is_source_busy && slots.of_source(from) >= limits.accepted_per_source_max) return Admission::busy;
+    const Duration age = now - session.opened;
+    if (age >= limits.accepted_grace) return Admission::open;
+    // Even the stream of an address that has more than its share gets a moment to speak. In a burst
+    // of joins, its request may only be unread as yet.
+    if (idle->at_once) return age >= limits.accepted_grace / 4 ? Admission::open : Admission::busy;
     return is_source_busy ? Admission::busy : Admission::full;
 }
 

@@ -11,6 +11,7 @@ namespace memberlist::endpoint {
 StreamId SessionTable::add(TimePoint now, TimePoint deadline, Session session) {
     const StreamId id{++last_id_};
     session.opened = now;
+    session.due = deadline;
     Session& added = sessions_.emplace(id, std::move(session)).first->second;
     try {
         if (added.is_accepted()) accepted_.add(added.peer.ip, id);
@@ -44,6 +45,17 @@ void SessionTable::renew_deadline(StreamId id, TimePoint due) {
     Session* session = find(id);
     deadlines_.cancel(session->deadline);
     session->deadline = deadlines_.schedule(due, id);
+    session->due = due;
+}
+
+void SessionTable::postpone_arrivals(Duration time) {
+    for (const StreamId id : accepted_.all()) {
+        Session& session = sessions_.at(id);
+        if (session.state != SessionState::listening || session.conversation->is_kept()) continue;
+        session.opened += time;
+        session.progressed += time;
+        renew_deadline(id, session.due + time);
+    }
 }
 
 void SessionTable::hold(Session& session, std::size_t bytes) {

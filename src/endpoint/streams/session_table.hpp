@@ -88,6 +88,7 @@ struct Session {
     // ones.
     TimePoint progressed = TimePoint::min();
     TimerId deadline;
+    TimePoint due{};  // the time of `deadline`
     // The bytes that were received and are still needed, or were written and are not yet sent.
     std::size_t held_bytes = 0;
     std::size_t received_bytes = 0;  // the part of `held_bytes` that was received
@@ -124,6 +125,8 @@ public:
     void erase(StreamId id);
 
     void renew_deadline(StreamId id, TimePoint due);
+    // Moves all times of the accepted streams whose message is still arriving later by `time`.
+    void postpone_arrivals(Duration time);
     // The next session whose deadline has passed at `now`. It stays in the table.
     std::optional<StreamId> pop_due(TimePoint now) { return deadlines_.pop_due(now); }
     std::optional<TimePoint> next_deadline() const { return deadlines_.next(); }

@@ -29,7 +29,7 @@ struct Receiver : test::EndpointBench {
     Bytes message;
 };
 
-TEST_CASE("a newcomer waits for streams that progress, and replaces one that trickles") {
+TEST_CASE("a newcomer waits while streams of its source progress, and replaces one once all trickle") {
     Receiver node;
     std::vector<StreamId> ids(8);
     for (StreamId& id : ids) id = node.begin("10.0.0.2", 100);
@@ -40,9 +40,38 @@ TEST_CASE("a newcomer waits for streams that progress, and replaces one that tri
     CHECK(node.admission("10.0.0.3") == Admission::open);
     node.now += 2s;
     for (const StreamId id : ids) node.receive(id, Bytes(id == ids[5] ? 100 : progress_bytes));
+    CHECK(node.admission("10.0.0.2") == Admission::busy);
+    node.now += 2s;
+    for (const StreamId id : ids) node.receive(id, Bytes(100));
     CHECK(node.admission("10.0.0.2") == Admission::open);
     CHECK(node.accept("10.0.0.2:1"));
+    CHECK(node.aborted_streams() == std::vector{ids[0]});
+}
+
+TEST_CASE("a newcomer from another source replaces a stream that trickles") {
+    Receiver node;
+    std::vector<StreamId> ids;
+    for (int i = 0; i < 16; ++i) ids.push_back(node.begin(i % 2 == 0 ? "10.0.0.2" : "10.0.0.3", 100));
+    node.now += 2s;
+    for (const StreamId id : ids) node.receive(id, Bytes(id == ids[5] ? 100 : progress_bytes));
+    CHECK(node.admission("10.0.0.4") == Admission::open);
+    CHECK(node.accept("10.0.0.4:1"));
     CHECK(node.aborted_streams() == std::vector{ids[5]});
+}
+
+TEST_CASE("the time in which callbacks hold up the node does not count against a stream") {
+    Receiver node;
+    for (int i = 0; i < 8; ++i) node.begin("10.0.0.2", progress_bytes);
+    node.now += 1min;
+    node.endpoint.on_held_up(1min);
+    node.finish_work();
+    CHECK(node.admission("10.0.0.2") == Admission::busy);
+    node.now += 9s;
+    node.finish_work();
+    CHECK(node.aborted() == 0);
+    node.now += 1s;
+    node.finish_work();
+    CHECK(node.aborted() == 8);
 }
 
 TEST_CASE("a newcomer waits for the push/pulls of its source that are being answered") {

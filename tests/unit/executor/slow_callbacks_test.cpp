@@ -142,6 +142,25 @@ TEST_CASE("a node goes on reading streams while their messages wait for a slow h
     CHECK(pair.seen == Texts(8, "job"));
 }
 
+TEST_CASE("a stream does not time out while a slow handler keeps the node from reading it") {
+    Pair pair;
+    pair.work = 1min;
+    pair.start(pair.server.create(pair.slow_config()));
+    Bytes message;
+    wire::encode_user_stream(as_bytes("stream"), message);
+    NodePort port = pair.board->find(pair.slow->bound_address()).value();
+    StreamPort stream =
+        port.accepted(pair.other->bound_address(), std::make_unique<PipeEnd>(std::make_shared<Pipe>(), 1));
+    stream.received(BytesView(message).first(3));
+    pair.server.poll();
+    pair.send_messages(1);
+    pair.server.poll();
+    for (int i = 0; i < 100; ++i, pair.server.poll()) pair.clock->advance(pair.clock->now());
+    stream.received(BytesView(message).subspan(3));
+    pair.server.poll();
+    CHECK(pair.position_of("stream") < pair.seen.size());
+}
+
 TEST_CASE("the messages of a Serf node never wait, so no leave passes them") {
     Pair pair;
     serf::Config config = serf::Config::lan();
