@@ -47,6 +47,21 @@ TEST_CASE("a node survives exceptions from its first event, a task and its last 
                           "a callback (Completion) threw: oh", "a callback (Completion) threw: oh"});
 }
 
+TEST_CASE("an update of the metadata fails if the delegate throws") {
+    struct Fickle final : Delegate {
+        Bytes node_meta(std::size_t) override {
+            if (std::exchange(was_asked, true)) throw std::runtime_error("oh");
+            return to_bytes("first");
+        }
+        bool was_asked = false;
+    };
+    Config config = quick_config("a");
+    config.delegate = std::make_shared<Fickle>();
+    Memberlist node = Memberlist::create(config).value();
+    CHECK(node.update_metadata().error().detail == "Delegate::node_meta() threw an exception");
+    CHECK(as_text(node.local_node().meta) == "first");
+}
+
 TEST_CASE("a log sink that throws is not told of that") {
     int calls = 0;
     Config config = quick_config("a");
