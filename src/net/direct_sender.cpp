@@ -41,9 +41,9 @@ public:
 // A socket of the system, which the child of a fork does not keep open.
 class DirectSender::OpenSocket {
 public:
-    explicit OpenSocket(int family_) : family(family_) {
-        const NoForks no_forks;
-        handle = os::open_socket(family, SOCK_STREAM);
+    // The last argument holds off forks until the socket is listed.
+    explicit OpenSocket(int family_, const NoForks& = {})
+        : family(family_), handle(os::open_socket(family, SOCK_STREAM)) {
         if (handle == os::no_socket) throw std::system_error(os::last_socket_error());
         closed_in_children_.set(handle);
     }
@@ -60,7 +60,7 @@ public:
     }
 
     const int family;
-    os::Socket handle = os::no_socket;
+    os::Socket handle;
     TimePoint written{};
 
 private:

@@ -50,7 +50,8 @@ struct Gossiper {
                 some.push_back(record(next++ % count, 20));
             return some;
         };
-        for (int ticks = 0; next < 4 * count; ++ticks, s.run_for(200ms)) REQUIRE(ticks < 10'000);
+        s.run_for(30min);
+        REQUIRE(next == 4 * count);
         application.supply = nullptr;
     }
     // How many different messages each address has got.
