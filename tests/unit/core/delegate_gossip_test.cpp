@@ -93,6 +93,32 @@ TEST_CASE("the messages of a delegate follow the news about members in every pac
     CHECK(mixed >= 40);
 }
 
+TEST_CASE("what a delegate returns within its limit needs no further packet, also on its turn") {
+    Gossiper node(1);
+    node.application.supply = [](std::size_t overhead, std::size_t limit) {
+        return std::vector<Bytes>{record(1, limit - overhead)};
+    };
+    for (int i = 0; i < 3; ++i) {
+        node.s.message(wire::Ping{.seq_no = 7, .node = {}, .source = {}});
+        node.s.message(wire::Ping{.seq_no = 8, .node = {}, .source = {}});
+        node.s.run_for(200ms);
+        node.s.message(wire::Ping{.seq_no = 9, .node = {}, .source = {}});
+        node.s.run_for(400ms);
+    }
+    CHECK(node.s.sent_of(wire::MessageType::ack).size() == 9);
+    CHECK(node.packets().size() == node.s.sent_of(wire::MessageType::user).size());
+}
+
+TEST_CASE("making room for a backlog forgets none of the messages that the successor has got") {
+    core::AimedMessages aimed;
+    const core::MemberId successor{1};
+    REQUIRE(aimed.add(successor, as_bytes("first")));
+    aimed.widen();
+    CHECK_FALSE(aimed.add(successor, as_bytes("first")));
+    aimed.clear();
+    CHECK(aimed.add(successor, as_bytes("first")));
+}
+
 TEST_CASE("of a backlog, the successor gets everything, and the other members as much as from Go") {
     const std::size_t count = GENERATE(2'000U, 100'000U);
     const std::uint64_t seeds = count < 10'000 ? 10 : 1;

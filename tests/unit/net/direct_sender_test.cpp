@@ -159,6 +159,17 @@ TEST_CASE("a node closes the socket of send_reliable() in the end, even if its r
     }
 }
 
+TEST_CASE("a written socket gives its place back as soon as its receiver has closed") {
+    SlowReceiver receiver;
+    net::DirectSender sender({}, 100, [] {});
+    // The sender may look before the end has arrived, so it has several tries.
+    CHECK(eventually([&] {
+        REQUIRE(sender.send(receiver.node(), as_bytes("text"), no_timeout));
+        receiver.accept();
+        return !sender.tidy_up({});
+    }));
+}
+
 TEST_CASE("a sender that has outrun its receiver waits for a while, and then closes its oldest socket") {
     SlowReceiver receiver;
     int asked = 0;
