@@ -73,12 +73,9 @@ TEST_CASE("without a free descriptor, a connection is closed at once, and later 
     // UBSan needs a pipe when it first checks a type, so another listener shows it those of
     // closing.
     Listener(strand_of(context), bind_to_loopback(strand_of(context)).listening, accepted, Logger()).close();
+    Listener::Observer* volatile const observer = &accepted;  // and this call that of the observer
+    REQUIRE(observer->may_accept());
     asio::io_context peers;
-    // A first connection shows it the type of the observer.
-    asio::ip::tcp::socket first(peers);
-    first.connect(address);
-    while (accepted.count == 0) context.run_one();
-    accepted.count = 0;
     asio::ip::tcp::socket refused(peers, address.protocol()), welcome(peers, address.protocol());
     {
         const NoMoreDescriptors none;
