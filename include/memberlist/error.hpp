@@ -115,8 +115,8 @@ enum class Errc {
     /// A message on a topic names a sender that is not a member, or the receiver of our message
     /// does not list us as a member.
     unknown_sender,
-    /// A message on a topic has no handler on this node, or the receiver of our request has no
-    /// handler for it.
+    /// A message on a topic has no handler on this node, or the receiver of our request or
+    /// message has no handler for it.
     unhandled_topic,
     /// The number of a broadcast on a topic (topic.hpp) is more than a day ahead of our clock: the
     /// broadcast is forged, or one of the two clocks is wrong.

@@ -82,7 +82,7 @@ struct NameConflict {
 /// All leaves within one probe timeout share that time. Only if the backlog takes longer does the
 /// rest of it follow the NodeLeft.
 ///
-/// The log warns when over 1,024 messages wait, and Memberlist::leave() gives them time to be
+/// The log warns when over 1,024 messages wait, and Memberlist::leave() waits until they are
 /// handled. The queue holds 65,536 messages or 32 MiB from packets. Further packets, and the
 /// messages that a shutdown finds in the queue, are dropped with a warning. Stats::drops counts
 /// them as `limit_exceeded` and `shutting_down`. A full queue drops no message from a stream:

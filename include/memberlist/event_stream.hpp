@@ -1,10 +1,10 @@
 // EventStream: a bounded queue of a node's events, for applications that handle events at their own
 // pace. The node never waits for its readers. Memberlist::events() opens a stream.
 //
-// When the queue is full, the oldest event is dropped and counted. Readers notice this as a gap in
-// the event numbers. They can then take the current members from Memberlist::snapshot() and skip
-// all events up to its Members::sequence(), which the snapshot already includes. Go:
-// ChannelEventDelegate, where a full channel blocks the node.
+// When the queue is full, the oldest event is dropped and counted, and the log warns at most once a
+// minute. Readers notice this as a gap in the event numbers. They can then take the current members
+// from Memberlist::snapshot() and skip all events up to its Members::sequence(), which the snapshot
+// already includes. Go: ChannelEventDelegate, where a full channel blocks the node.
 //
 // Thread-safe. Copies share one queue. It collects events as long as a copy exists or a
 // start_next() or start_wait() is pending. A pending call completes even if all copies are gone:
@@ -46,10 +46,10 @@ enum class ReadId : std::uint64_t {};
 // The capacity of an EventStream.
 struct EventStreamLimits {
     /// Number of queued events; 0 counts as 1.
-    std::size_t events = 4'096;
+    std::size_t events = 65'536;
     /// Bytes of queued events, including names, metadata and payloads. An event larger than this
     /// limit is queued alone.
-    std::size_t bytes = 16 * 1024 * 1024;
+    std::size_t bytes = 64 * 1024 * 1024;
 };
 
 // The reading end of a queue of events.

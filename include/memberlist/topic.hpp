@@ -66,6 +66,7 @@ enum class SendMode : std::uint8_t {
     /// As a packet if the message fits into Config::udp_buffer_size, so that the network need not
     /// fragment it; otherwise over a stream. A small message also goes over the member's connection
     /// in these cases:
+    /// - if Memberlist::send() waits for a confirmation;
     /// - during a burst of messages;
     /// - while earlier messages wait for that connection;
     /// - while many requests are open, and one of them is to the same member;

@@ -42,11 +42,8 @@ public:
         Event event;                 ///< The same event that Config::on_event gets.
     };
 
-    // Creates an empty channel, for Config::events of one node. By default it holds 65,536 events
-    // or 16 MiB, because joining a cluster brings an event for each member at once. Limits of your
-    // own start from the 4,096 events of EventStreamLimits, so set `events` even if you only want
-    // to change `bytes`.
-    explicit EventChannel(EventStreamLimits limits = {.events = 65'536});
+    // Creates an empty channel, for Config::events of one node.
+    explicit EventChannel(EventStreamLimits limits = {});
     // Shares the queue of `other`. A move does the same, so a channel is never left without one.
     EventChannel(const EventChannel& other) = default;
     // Shares the queue of `other` from now on.
