@@ -69,6 +69,9 @@ example_test("sharded cache, as a service" ${CMAKE_CURRENT_SOURCE_DIR}/sharded_c
 add_executable(example_sharded_cache_test ${examples}/sharded_cache/cache_test.cpp)
 target_link_libraries(example_sharded_cache_test PRIVATE memberlist_warnings memberlist::testing)
 example_test("sharded cache, its test" example_sharded_cache_test)
+memberlist_test_program(sharded_cache_test sharded_cache_test.cpp)
+target_link_libraries(sharded_cache_test PRIVATE memberlist::testing)
+example_test("sharded cache, overwritten values" sharded_cache_test)
 
 example(join_go_cluster memberlist::shared)
 memberlist_test(mixed "example: join_go_cluster" ${CMAKE_CURRENT_SOURCE_DIR}/join_go_cluster.sh ${CMAKE_BINARY_DIR}/bin)
