@@ -42,7 +42,7 @@ int main(int argc, char** argv) try {
 
     std::cout << "press Enter to leave\n";
     std::cin.get();
-    node.leave().value();
+    if (const auto left = node.leave(); !left) std::cerr << left.error().message() << '\n';
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

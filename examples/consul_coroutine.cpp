@@ -38,7 +38,8 @@ asio::awaitable<void> find_and_leave(serf::Serf node, const serf::ConsulRegistra
     } else {
         std::cerr << "Consul has not answered\n";
     }
-    co_await async_leave(node, 15s, asio::use_awaitable);
+    const auto left = co_await async_leave(node, 15s, memberlist::with_detail(asio::use_awaitable));
+    if (!left) std::cerr << left.error().message() << '\n';
     node.shutdown();
 }
 

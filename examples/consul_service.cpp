@@ -68,7 +68,7 @@ int main(int argc, char** argv) try {
     // Serve on until the callers have heard that this instance stops.
     web->set_health("web", ConsulHealth::critical, "stopping").value();
     if (web->has_registered() && web->wait_until_synced(30s)) std::this_thread::sleep_for(2s);
-    node.leave().value();
+    if (const auto left = node.leave(); !left) std::cerr << left.error().message() << '\n';
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

@@ -34,7 +34,7 @@ asio::awaitable<void> visit(const Memberlist& bob, const Memberlist& alice) {
     co_await async_send_reliable(bob, alice.local_node(), to_bytes("hello"), 1min, use_awaitable);
 
     const Result<void> left = co_await async_leave(bob, 1min, with_detail(use_awaitable));
-    if (!left) throw std::runtime_error("bob cannot leave: " + left.error().message());
+    if (!left) std::cerr << left.error().message() << '\n';
 }
 
 // An event stream is read at the reader's own pace; the node does not wait for it.

@@ -21,7 +21,7 @@ void visit_cluster(const std::string& seed) {
     Memberlist guest = start("guest");
     guest.join(seed).value();
     for (const Node& member : guest.members()) std::cout << member.name << '\n';
-    guest.leave().value();
+    if (const auto left = guest.leave(); !left) std::cerr << left.error().message() << '\n';
 }
 
 // --- the program ---

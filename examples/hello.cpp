@@ -37,7 +37,7 @@ int main(int argc, char** argv) try {
     Memberlist node = Memberlist::create(config).value();
     node.wait_until_ready(30s).value();
     std::cin.get();
-    node.leave(20s).value();
+    if (const auto left = node.leave(20s); !left) std::cerr << left.error().message() << '\n';
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

@@ -69,7 +69,7 @@ int main(int argc, char** argv) try {
     node.wait_until_ready(30s).value();
     greet_all(node);
     signals.wait();
-    node.leave(20s).value();
+    if (const auto left = node.leave(20s); !left) std::cerr << left.error().message() << '\n';
     // --- errors ---
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';

@@ -1,6 +1,7 @@
 // The tutorial's last step (docs/guide/production.md), and the program to copy for a service. The
-// member of hello_requests.cpp now keeps asking the owners of keys, and reads its file of
-// encryption keys again on SIGHUP. No call fails while the members restart in turn.
+// member of hello_requests.cpp now keeps asking the owners of keys, serves only once it has synced
+// a table, and reads its file of encryption keys again on SIGHUP. No call fails while the members
+// restart in turn.
 #include <memberlist/memberlist.hpp>
 
 #include <fstream>
@@ -23,8 +24,14 @@ void print_event(const Event& event) {
         print(gone->node.name + (gone->graceful ? " left" : " failed"));
 }
 
-void answer_greeting(const TopicRequest& request) {
-    const std::string greeting = "hello, " + std::string(as_text(request.payload));
+// --- answering ---
+std::string count_greeters(Memberlist& node) {
+    return std::to_string(node.table("greeters").snapshot().size()) + " greeters";
+}
+
+void answer_greeting(Memberlist& node, const TopicRequest& request) {
+    const std::string user(as_text(request.payload));
+    const std::string greeting = "hello, " + user + ", from " + count_greeters(node);
     if (const Result<void> sent = request.reply(greeting); !sent)
         print("cannot reply: " + sent.error().message());
 }
@@ -89,24 +96,32 @@ int main(int argc, char** argv) try {
     config.bind_host = address.ip.to_string();
     config.bind_port = address.port;
     config.seeds.assign(argv + 5, argv + argc);
-    config.founding_delay = 10s;
     config.log_level = LogLevel::warn;
     config.on_event = print_event;
-    config.on_request["greet"] = answer_greeting;
 
     // --- from start to stop ---
     const Signals signals;
     Memberlist node = Memberlist::create(config).value();
     if (becomes_ready(node, signals, key_file)) {
+        // Warm up: this member gets its share of the calls only once it has a handler.
+        Table greeters = node.table("greeters");
+        greeters.set("address", address.to_string()).value();
+        greeters.sync(30s).value();
+        print("synced " + count_greeters(node));
+        node.on_request("greet", answer_greeting);
         print("ready");
+
         std::jthread caller(make_calls, std::ref(node));
         while (signals.wait() == SIGHUP) reload_keys(node, key_file);
 
         // Our own calls end first, because a node that has left can make none.
         caller.request_stop();
         caller.join();
+
+        // Drain: without a handler, this member's keys pass to the others.
+        node.on_request("greet", nullptr);
     }
-    node.leave(20s).value();
+    if (const auto left = node.leave(20s); !left) print("cannot leave: " + left.error().message());
     // --- errors ---
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';

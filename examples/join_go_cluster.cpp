@@ -39,7 +39,7 @@ int main(int argc, char** argv) try {
     // After a crash, members may refuse our new address for a minute, plus a second per member.
     node.wait_until_ready(2min).value();
     std::cin.get();
-    node.leave(20s).value();
+    if (const auto left = node.leave(20s); !left) std::cerr << left.error().message() << '\n';
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

@@ -47,7 +47,7 @@ int main(int argc, char** argv) try {
     serf::Serf node = serf::Serf::create(config).value();
     node.wait_until_ready(2min).value();
     std::cin.get();
-    node.leave().value();
+    if (const auto left = node.leave(); !left) std::cerr << left.error().message() << '\n';
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

@@ -52,7 +52,7 @@ int main() try {
     bob.join(alice.bound_address().to_string(), 1min).value();
     std::cout << "members: " << alice.member_count() << '\n';
     bob.set_metadata(to_bytes("primary"), 1min).value();
-    bob.leave(1min).value();
+    if (const auto left = bob.leave(1min); !left) std::cerr << left.error().message() << '\n';
 
     if (printer.bob_has_left.get_future().wait_for(1min) != std::future_status::ready)
         throw std::runtime_error("alice has not seen bob leave");

@@ -108,7 +108,7 @@ int main() try {
     for (const Node& node : bob.members())
         std::cout << node.name << " at " << node.address.to_string() << '\n';
     bob.send_reliable(alice.local_node(), as_bytes("hello")).value();
-    bob.leave(1min).value();
+    if (const auto left = bob.leave(1min); !left) std::cerr << left.error().message() << '\n';
     if (alice.stats().streams_accepted == 0) throw std::runtime_error("no stream has reached alice");
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';

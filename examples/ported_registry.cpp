@@ -176,7 +176,7 @@ int main(int argc, char** argv) try {
     Memberlist node = Memberlist::create(config).value();
     // --- end ---
     run_commands(node, *registry);
-    node.leave(1min).value();
+    if (const auto left = node.leave(1min); !left) std::cerr << left.error().message() << '\n';
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

@@ -9,7 +9,8 @@ int main(int argc, char** argv) try {
     Service service(parse_options(argc, argv));
     while (signals.wait() == SIGHUP) service.reread_keys();
     service.stop_serving();
-    service.node().leave(std::chrono::seconds(20)).value();
+    if (const auto left = service.node().leave(std::chrono::seconds(20)); !left)
+        std::cerr << left.error().message() << '\n';
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

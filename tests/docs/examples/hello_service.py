@@ -2,7 +2,8 @@
 """hello_service.py BIN
 
 Runs three members of examples/hello_service.cpp, which keep calling each other. Rotates their key, restarts them in the middle of that
-and after it, and checks that no call fails. Also gives the tutorial's programs bad input."""
+and after it, and checks that no call fails. Checks that a member serves only after its sync. Also gives the tutorial's programs
+bad input."""
 import base64
 import os
 import pathlib
@@ -22,7 +23,8 @@ BIN = pathlib.Path(sys.argv[1])
 LIMIT = 120
 NAMES = ("anna", "bert", "cleo")
 PROGRESS = r"\d+ calls answered"
-FAILURE = r"\w+ failed|cannot reply"  # of a call or a member
+ALONE = r"synced [01] greeters"
+FAILURE = r"\w+ failed|cannot reply|cannot leave"  # of a call or a member
 
 
 def check(holds, problem):
@@ -67,7 +69,7 @@ class Member:
         check(self.count(text) >= count, f"{self.name} has ended with code {self.process.returncode}")
 
     def start(self):
-        self.process = processes.start(self.command, self.log, dies_with_parent=True)
+        self.process = processes.start(self.command, self.log, dies_with_parent=True, stdin=subprocess.PIPE)
 
     def stop(self):
         self.process.terminate()
@@ -75,9 +77,10 @@ class Member:
 
     def restart(self):
         self.stop()
-        starts = self.count("ready")
+        starts, alone = self.count("ready"), self.count(ALONE)
         self.start()
         self.wait_for("ready", starts + 1)
+        check(self.count(ALONE) == alone, f"{self.name} serves without the entries of the others")
 
     def write_keys(self, *keys):
         self.key_file.write_text("".join(f"{key}\n" for key in keys))
@@ -87,6 +90,11 @@ class Member:
         self.write_keys(*keys)
         self.process.send_signal(signal.SIGHUP)
         self.wait_for(result, before + 1)
+
+
+def print_logs(members):
+    for member in members:
+        print(f"--- {member.name}\n{member.log.read_text()}")
 
 
 def wait_for_calls(members, what):
@@ -131,6 +139,44 @@ def rotate_and_restart(members):
     for member in members:
         member.stop()
     check(not any(member.count(FAILURE) for member in members), "a call or a member has failed while they stop")
+
+
+def serves_only_after_the_sync(folder):
+    """The seed has no handler and no table. The only member with the table stands still, which holds up the newcomer's sync."""
+    seed_address, key = free_address(), new_key()
+    members = []
+
+    def start(name, program):
+        member = Member(name, folder, {name: free_address() if members else seed_address})
+        member.command[0], member.command[-1] = BIN / f"example_{program}", seed_address
+        member.write_keys(key)
+        member.start()
+        members.append(member)
+        return member
+
+    try:
+        seed = start("seed", "hello")
+        seed.wait_for("seed joined", 1)
+        holder = start("zoe", "hello_service")
+        wait_for_calls([holder], "a member has no handler")
+
+        holder.process.send_signal(signal.SIGSTOP)
+        newcomer = start("emil", "hello_service")
+        seed.wait_for("emil joined", 1)
+        # It greets the members in the order of their names, so the newcomer comes first.
+        visitor = start("fred", "hello_requests")
+        visitor.wait_for("emil (says|gives no greeting)", 1)
+        check(visitor.count("emil says") == 0 or newcomer.count("synced") == 1, "a member answers before its sync has ended")
+
+        holder.process.send_signal(signal.SIGCONT)
+        newcomer.wait_for("ready", 1)
+        start("gina", "hello_requests").wait_for(r"emil says: hello, gina, from \d greeters", 1)
+    except processes.Failed:
+        print_logs(members)
+        raise
+    finally:
+        processes.kill(*(member.process for member in members))
+    print("ok      a member answers only after its sync")
 
 
 def signals_work_before_the_join(folder):
@@ -180,10 +226,10 @@ def main():
         try:
             bad_input_gets_one_line(folder)
             signals_work_before_the_join(folder)
+            serves_only_after_the_sync(folder)
             rotate_and_restart(members)
         except (processes.Failed, subprocess.TimeoutExpired) as error:
-            for member in members:
-                print(f"--- {member.name}\n{member.log.read_text()}")
+            print_logs(members)
             sys.exit(f"FAILED  {error}")
         finally:
             processes.kill(*(member.process for member in members if member.process))
