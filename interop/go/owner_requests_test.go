@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
@@ -58,9 +59,6 @@ func TestRequestOwnerSkipsMembersThatAreFilteredOutOrLeaving(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, b := w.start("a", saysItsName()), w.start("b", saysItsName())
 		w.start("c", Options{})
-		unfiltered := <-w.askOwner(a, "cba", "who", "", nil)
-		w.fails(unfiltered, ErrNoHandler)
-		expect(w, []bool{strings.HasSuffix(unfiltered.Error(), "a filter")}, true)
 		serves := func(m *memberlist.Node) bool { return m.Name != "c" }
 		w.ok(<-w.askOwner(a, "cba", "who", "b", serves))
 		w.fails(<-w.askOwner(a, "cba", "who", "", func(*memberlist.Node) bool { return false }), ErrNoMember)
@@ -133,4 +131,86 @@ func TestAllWaitingCallsOfRequestOwnerWakeAtOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+// startsToServe gives a running node the handlers of saysItsName, as a C++ member can do. No
+// request may be under way.
+func startsToServe(n *Node) {
+	synctest.Wait()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.options.OnRequest = saysItsName().OnRequest
+}
+
+func TestRequestOwnerSkipsAMemberWithoutAHandlerForOneSecond(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, b := w.start("a", saysItsName()), w.start("b", answersAfter(0))
+		for range 3 {
+			w.ok(<-w.askOwner(a, "ba", "who", "a", nil))
+		}
+		expect(w, []uint64{b.Stats().Received}, 1)
+		w.ok(<-w.askOwner(a, "ba", "work", "", nil)) // the refusal was for another topic
+		expect(w, []uint64{b.Stats().Received}, 2)
+		time.Sleep(700 * time.Millisecond) // askOwner takes 100 ms of virtual time
+		w.ok(<-w.askOwner(a, "ba", "who", "a", nil))
+		expect(w, []uint64{b.Stats().Received}, 3)
+	})
+}
+
+func TestRequestOwnerAsksRefusersAgainBeforeItFails(t *testing.T) {
+	for _, hasLeaver := range []bool{false, true} {
+		simulate(t, func(w *network) {
+			a, b, expected := w.start("a", Options{}), w.start("b", Options{}), ErrNoHandler
+			if hasLeaver {
+				w.start("c", saysItsName()).isLeaving.Store(true)
+				expected = ErrNoMember
+			}
+			for range 2 {
+				err := <-w.askOwner(a, "cab", "who", "", nil)
+				w.fails(err, expected)
+				expect(w, []bool{errors.Is(err, ErrNoHandler) == errors.Is(err, ErrNoMember)}, false)
+			}
+			expect(w, []uint64{b.Stats().Received}, 2)
+			startsToServe(b)
+			w.ok(<-w.askOwner(a, "cab", "who", "b", nil))
+			expect(w, []bool{a.refusers.has("who", "a"), a.refusers.has("who", "b")}, true, false)
+		})
+	}
+}
+
+func TestRequestOwnerAsksAtMost64Members(t *testing.T) {
+	simulate(t, func(w *network) {
+		a := w.create("a", Options{}, quiet)
+		var others []*Node
+		for i := range 70 {
+			others = append(others, w.create(string([]byte{byte(128 + i)}), Options{}, quiet))
+			w.joinOnly(others[i], "a")
+		}
+		askAll := func() (asked uint64, err error) {
+			_, err = a.RequestOwner(w.within(time.Minute), "key", "who", nil, func(m *memberlist.Node) bool { return m.Name != "a" })
+			for _, n := range others {
+				asked += min(n.Stats().Received, 1)
+			}
+			return asked, err
+		}
+		for _, expected := range []uint64{64, 70} { // the second call begins with the other six
+			asked, err := askAll()
+			w.fails(err, ErrNoHandler)
+			expect(w, []uint64{asked}, expected)
+			expect(w, []bool{strings.HasSuffix(err.Error(), "a filter")}, true)
+		}
+	})
+}
+
+func TestTheMemoryOfRefusalsIsBounded(t *testing.T) {
+	simulate(t, func(w *network) {
+		var r refusers
+		for i := range 2 * maxRefusers {
+			r.add(strconv.Itoa(i), "a")
+		}
+		expect(w, []int{len(r.until), len(r.order)}, maxRefusers, maxRefusers)
+		time.Sleep(refusalMemory)
+		r.add("t", "a")
+		expect(w, []int{len(r.until), len(r.order)}, 1, 1)
+	})
 }
