@@ -26,8 +26,9 @@ const (
 const readinessChecksPerProbeTimeout = 10
 
 // JoinUntilReady tries the seeds until the node is ready: it has the member list of a cluster that
-// accepts it, or it is a seed itself and has tried the others in vain. Seeds have the forms of
-// [Node.Join]. Give all members the same ones. Without seeds, the node is ready at once.
+// accepts it, or it is a seed itself and has tried the others in vain for Options.FoundingDelay.
+// Seeds have the forms of [Node.Join]. Give all members the same ones. Without seeds, the node is
+// ready at once.
 //
 // The context bounds only the wait. The node keeps trying until it is ready, leaves or shuts down,
 // and [Table.Sync] waits meanwhile. A node that stays unready logs the cause and the remedy. One

@@ -111,12 +111,23 @@ func TestAnUnknownSeedDelaysFoundingToTheMillisecond(t *testing.T) {
 	})
 }
 
+func TestTheFoundingDelayIsTenSecondsUnlessItIsNegative(t *testing.T) {
+	for given, expected := range map[time.Duration]time.Duration{0: 10 * time.Second, -1: 0} {
+		simulate(t, func(w *network) {
+			a := w.create("a", Options{FoundingDelay: given}, func(c *memberlist.Config) { c.TCPTimeout = time.Millisecond })
+			began := time.Now()
+			w.becomesReady(a, seeds("ab"))
+			expect(w, []time.Duration{time.Since(began).Round(time.Second)}, expected)
+		})
+	}
+}
+
 func TestTheOnlySeedAndAJoinerSkipTheFoundingDelay(t *testing.T) {
 	simulate(t, func(w *network) {
 		options := Options{FoundingDelay: time.Hour}
 		a, b := w.create("a", options), w.create("b", options)
 		expect(w, []int{w.becomesReady(a, seeds("a")), w.becomesReady(b, seeds("ab"))}, 0, 0)
-		_, err := Create(w.configure("c"), Options{FoundingDelay: -1})
+		_, err := Create(w.configure("c"), Options{FoundingDelay: time.Hour + 1})
 		w.fails(err, ErrInvalid)
 	})
 }
@@ -184,7 +195,7 @@ func TestASeedFoundsAClusterBesideAServiceThatIsNoMemberlist(t *testing.T) {
 					_, _ = conn.Write([]byte(answer))
 				}
 			}()
-			b := w.create("b", Options{})
+			b := w.create("b", Options{FoundingDelay: -1})
 			w.ok(b.JoinUntilReady(w.within(b.config.TCPTimeout+1), seeds("ab")))
 		})
 	}
