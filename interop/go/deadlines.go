@@ -39,8 +39,12 @@ const (
 // sendInPacket sends an envelope that fits a packet, behind a preface if it takes one.
 func (n *Node) sendInPacket(ctx context.Context, m *member, to *memberlist.Node, e envelope) error {
 	message := e.encode()
+	isOfTable := strings.HasPrefix(e.topic, tablePrefix)
+	if e.kind == kindMessage && !isOfTable {
+		return n.sendPaced(ctx, m.pacer, to, message)
+	}
 	deadline, hasDeadline := ctx.Deadline()
-	if e.kind == kindRequest && hasDeadline && !strings.HasPrefix(e.topic, tablePrefix) && n.mayReadPrefaces(m) {
+	if e.kind == kindRequest && hasDeadline && !isOfTable && n.mayReadPrefaces(m) {
 		preface := n.prefaceOf(message, to.Name, time.Until(deadline)).encode()
 		if compoundOverheadBytes+len(preface)+len(message) <= n.packetBytes {
 			return n.sendCompound(to, preface, message)
@@ -55,8 +59,7 @@ func (n *Node) prefaceOf(message []byte, addressee string, timeLeft time.Duratio
 	return envelope{kind: kindReply, topic: prefaceTopic, sender: n.config.Name, number: uint64(len(message)), payload: payload}
 }
 
-// isPreface is for the receiver. memberlist hands it a preface apart from its request, so it drops
-// it.
+// isPreface is for the receiver, which has no use for a deadline, and drops the preface.
 func (e envelope) isPreface() bool {
 	// An application may use the topic, but the numbers of its requests are random.
 	return e.kind == kindReply && e.topic == prefaceTopic && e.number < 1<<16

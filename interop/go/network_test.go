@@ -81,7 +81,7 @@ func (w *network) plain(names string, adjust ...func(*memberlist.Config)) {
 		config := w.configure(string(name), adjust...)
 		list, err := memberlist.Create(config)
 		w.ok(err)
-		n := &Node{Memberlist: list, config: *config}
+		n := &Node{Memberlist: list, config: *config, inbox: newMessageQueue(nil)}
 		n.ctx, n.cancel = context.WithCancel(context.Background())
 		w.nodes = append(w.nodes, n)
 	}

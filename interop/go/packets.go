@@ -25,7 +25,7 @@ func (n *Node) sendCompound(to *memberlist.Node, first, second []byte) error {
 	if err != nil {
 		return err
 	}
-	n.countSent("udp", len(packet))
+	n.countBytes("udp", "sent", len(packet))
 	if packet, err = memberlist.AddLabelHeaderToPacket(packet, n.config.Label); err != nil {
 		return err
 	}

@@ -81,9 +81,9 @@ func (n *Node) request(ctx context.Context, member, topic string, payload []byte
 }
 
 // abandonCalls ends the open requests to a member that has failed or left. It needs n.mu. They get
-// one more ProbeTimeout, because memberlist handles the newest packet first, so the news of a leave
-// may overtake the member's last replies. If the member is back by then, the news may have been
-// late, and its next run may have the requests, so they get a TCPTimeout on top.
+// one more ProbeTimeout, because the news of a leave may overtake the member's last replies. If the
+// member is back by then, the news may have been late, and its next run may have the requests, so
+// they get a TCPTimeout on top.
 func (n *Node) abandonCalls(member string) {
 	var open []callID
 	for id := range n.calls {
@@ -99,10 +99,7 @@ func (n *Node) abandonCalls(member string) {
 		}
 	}
 	startAfter(n.config.ProbeTimeout, func() {
-		n.mu.Lock()
-		isBack := n.members[member] != nil
-		n.mu.Unlock()
-		if isBack {
+		if isBack := n.isMember(member); isBack {
 			startAfter(n.config.TCPTimeout, abandon)
 		} else {
 			abandon()
@@ -187,7 +184,7 @@ func (n *Node) answer(e envelope, reply []byte, err error) {
 	}
 }
 
-// refuse runs on memberlist's goroutine, which must not wait for a stream.
+// refuse runs on the goroutine that reads all packets, which must not wait for a stream.
 func (n *Node) refuse(request envelope, verdict byte, text string) {
 	n.mu.Lock()
 	allowed := n.refusals.allow(maxRefusalsPerSecond)

@@ -155,7 +155,7 @@ func (n *Node) openStream(to memberlist.Address, data []byte) (*stream, error) {
 		s.close()
 		return nil, err
 	}
-	n.countSent("tcp", len(data))
+	n.countBytes("tcp", "sent", len(data))
 	for piece := range slices.Chunk(data, progressBytes) {
 		if _, err := conn.Write(piece); err != nil {
 			s.close()

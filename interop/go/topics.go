@@ -112,7 +112,10 @@ func (n *Node) receive(e envelope) {
 		if t := n.tableOf(e.topic); t != nil && e.kind == kindMessage {
 			t.onNews(e.sender, e.payload)
 		}
-	case n.options.OnMessage != nil:
+	case n.options.OnMessage == nil:
+	case e.takesTurns:
+		n.inbox.add(n.messageOf(e))
+	default: // on the goroutine of its stream, so no full queue drops it
 		n.options.OnMessage(n.messageOf(e))
 	}
 }
@@ -187,6 +190,8 @@ type envelope struct {
 	topic, key, sender string
 	number             uint64
 	payload            []byte
+
+	takesTurns bool // it has arrived in a packet, and waits in the inbox; this is not on the wire
 }
 
 func (e envelope) encode() []byte { return e.appendTo(nil) }

@@ -4,23 +4,26 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"log"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 )
 
-// A port that the system picks for TCP may be taken for UDP.
-const triesToPickPort = 10
-
-// transport passes everything on, and lets a caller of Join take the place of its dial.
+// transport lets the node see each packet before memberlist does, and lets a caller of Join take the
+// place of its dial. It passes everything else on.
 type transport struct {
 	memberlist.NodeAwareTransport
-	dials sync.Map // the dial functions of open joins, by their aliases
+	arrived       *packetQueue
+	forMemberlist chan *memberlist.Packet
+	stopReading   func()   // of the application's transport
+	dials         sync.Map // the dial functions of open joins, by their aliases
 }
 
 type dialFunc func(timeout time.Duration) (net.Conn, error)
@@ -28,6 +31,7 @@ type dialFunc func(timeout time.Duration) (net.Conn, error)
 // newTransport wraps the transport of a configuration. If that has none, it opens the sockets, and
 // writes a port that it has picked into the configuration, as memberlist would.
 func newTransport(config *memberlist.Config, logger *log.Logger) (*transport, error) {
+	t := &transport{forMemberlist: make(chan *memberlist.Packet), stopReading: func() {}}
 	switch given := config.Transport.(type) {
 	case nil:
 		sockets, err := listen(config, logger)
@@ -35,45 +39,51 @@ func newTransport(config *memberlist.Config, logger *log.Logger) (*transport, er
 			return nil, err
 		}
 		if config.BindPort == 0 {
-			config.BindPort = sockets.GetAutoBindPort()
+			config.BindPort = sockets.port()
 			config.AdvertisePort = config.BindPort
 			logger.Printf("[DEBUG] cluster: Using dynamic bind port %d", config.BindPort)
 		}
-		return &transport{NodeAwareTransport: sockets}, nil
+		t.NodeAwareTransport, t.arrived = sockets, sockets.packets
+		return t, nil
 	case memberlist.NodeAwareTransport:
-		return &transport{NodeAwareTransport: given}, nil
+		t.NodeAwareTransport = given
 	default:
-		return &transport{NodeAwareTransport: namelessTransport{given}}, nil
+		t.NodeAwareTransport = namelessTransport{given}
 	}
+	ctx, cancel := context.WithCancel(context.Background())
+	t.arrived, t.stopReading = newPacketQueue(logger), cancel
+	go t.readPackets(ctx)
+	return t, nil
 }
 
-func listen(config *memberlist.Config, logger *log.Logger) (*memberlist.NetTransport, error) {
-	for try := 1; ; try++ {
-		sockets, err := memberlist.NewNetTransport(&memberlist.NetTransportConfig{
-			BindAddrs: []string{config.BindAddr}, BindPort: config.BindPort, Logger: logger, MetricLabels: config.MetricLabels,
-		})
-		if err == nil {
-			return sockets, nil
-		}
-		if config.BindPort != 0 || try == triesToPickPort {
-			return nil, fmt.Errorf("could not set up network transport: %w", err)
-		}
-	}
-}
-
-// discard closes sockets that no memberlist reads. Their Shutdown waits until what has arrived is
-// taken.
-func (t *transport) discard() {
-	closed := make(chan error)
-	go func() { closed <- t.Shutdown() }()
+func (t *transport) readPackets(ctx context.Context) {
 	for {
 		select {
-		case <-closed:
+		case <-ctx.Done():
 			return
-		case <-t.PacketCh():
-		case conn := <-t.StreamCh():
-			conn.Close()
+		case packet, isOpen := <-t.NodeAwareTransport.PacketCh():
+			if !isOpen {
+				return
+			}
+			// Each packet of a NetTransport has a buffer of 64 kB.
+			t.arrived.add(&memberlist.Packet{Buf: slices.Clone(packet.Buf), From: packet.From, Timestamp: packet.Timestamp})
 		}
+	}
+}
+
+func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.forMemberlist }
+
+// Shutdown reads to the end, because that of a NetTransport waits until its packets are taken.
+func (t *transport) Shutdown() error {
+	defer t.stopReading()
+	return t.NodeAwareTransport.Shutdown()
+}
+
+// discard is for a node that has not started. The application's transport stays open.
+func (t *transport) discard() {
+	t.stopReading()
+	if own, ok := t.NodeAwareTransport.(*sockets); ok {
+		_ = own.Shutdown()
 	}
 }
 

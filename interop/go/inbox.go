@@ -1,0 +1,167 @@
+// The way of a packet from the transport to OnMessage. memberlist's own queue for user messages
+// does not serve: it is short, hands out the newest message first, counts no bytes, and shares its
+// room and its goroutine with the news of failed members. So a packet takes these steps:
+//
+//  1. A goroutine that does nothing else moves it into the packetQueue, before the socket overflows.
+//  2. sortPackets takes out its envelopes, or passes it on to memberlist if it has anything else.
+//  3. Messages and broadcasts wait in the inbox for the goroutine that calls OnMessage.
+
+package cluster
+
+import (
+	"bytes"
+	"log"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+const (
+	// Pings wait in this queue too, so it holds no more than is sorted in a fraction of a second.
+	maxQueuedPackets     = 16_384
+	maxQueuedPacketBytes = 16 << 20
+
+	maxInboxMessages = 65_536
+	maxInboxBytes    = 32 << 20
+
+	timeBetweenDropWarnings = time.Minute
+)
+
+// packetQueue has one writer and one reader.
+type packetQueue struct {
+	packets chan *memberlist.Packet
+	bytes   atomic.Int64
+	drops   dropWarning
+}
+
+func newPacketQueue(logger *log.Logger) *packetQueue {
+	return &packetQueue{
+		packets: make(chan *memberlist.Packet, maxQueuedPackets),
+		drops:   dropWarning{logger: logger, cause: "Packets arrive faster than the node can read them"},
+	}
+}
+
+// add never blocks. The packet's buffer must have no large spare capacity.
+func (q *packetQueue) add(packet *memberlist.Packet) {
+	size := int64(len(packet.Buf))
+	if len(q.packets) == cap(q.packets) || q.bytes.Load()+size > maxQueuedPacketBytes {
+		q.drops.count()
+		return
+	}
+	q.bytes.Add(size)
+	q.packets <- packet
+}
+
+func (n *Node) sortPackets() {
+	t, reader := n.transport, packetReader{config: &n.config}
+	_, hasOwnSockets := t.NodeAwareTransport.(*sockets)
+	for {
+		var packet *memberlist.Packet
+		select {
+		case <-n.ctx.Done():
+			return
+		case packet = <-t.arrived.packets:
+		}
+		t.arrived.bytes.Add(-int64(len(packet.Buf)))
+		if hasOwnSockets { // another transport counts for itself
+			n.countBytes("udp", "received", len(packet.Buf))
+		}
+		envelopes := reader.envelopesOf(packet.Buf)
+		if envelopes == nil || slices.ContainsFunc(envelopes, isNewsOfTable) {
+			select {
+			case <-n.ctx.Done():
+			case t.forMemberlist <- packet:
+			}
+		} else {
+			for _, message := range envelopes {
+				n.onEnvelope(message, true)
+			}
+		}
+	}
+}
+
+// isNewsOfTable finds the envelopes that wait for a table's lock. They take memberlist's queue, so
+// that a busy table delays no ping. Tables repair what that queue drops.
+func isNewsOfTable(message []byte) bool {
+	const kindOffset = 5
+	return len(message) > envelopeHeadBytes && message[kindOffset] == kindMessage &&
+		bytes.HasPrefix(message[envelopeHeadBytes:], []byte(tablePrefix))
+}
+
+// messageQueue is the inbox. It holds the messages that wait for OnMessage.
+type messageQueue struct {
+	filled signal
+
+	mu      sync.Mutex // is held with no other lock of the node
+	waiting []Message  // oldest first
+	bytes   int        // of the waiting
+	drops   dropWarning
+}
+
+func newMessageQueue(logger *log.Logger) *messageQueue {
+	return &messageQueue{filled: make(signal, 1), drops: dropWarning{logger: logger, cause: "OnMessage is too slow, and its queue is full"}}
+}
+
+func sizeOf(m Message) int { return len(m.Sender) + len(m.Topic) + len(m.Payload) }
+
+func (b *messageQueue) add(m Message) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.waiting) == maxInboxMessages || b.bytes+sizeOf(m) > maxInboxBytes {
+		b.drops.count()
+		return
+	}
+	b.waiting, b.bytes = append(b.waiting, m), b.bytes+sizeOf(m)
+	b.filled.raise()
+}
+
+func (b *messageQueue) take() (m Message, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.waiting) == 0 {
+		b.waiting = nil // releases the memory of a peak
+		return m, false
+	}
+	m, b.waiting[0] = b.waiting[0], Message{}
+	b.waiting, b.bytes = b.waiting[1:], b.bytes-sizeOf(m)
+	return m, true
+}
+
+func (b *messageQueue) clear() (dropped int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	dropped, b.waiting, b.bytes = len(b.waiting), nil, 0
+	return dropped
+}
+
+func (n *Node) deliverMessages() {
+	for n.ctx.Err() == nil {
+		if m, ok := n.inbox.take(); ok {
+			n.options.OnMessage(m)
+			continue
+		}
+		select {
+		case <-n.ctx.Done():
+		case <-n.inbox.filled:
+		}
+	}
+}
+
+// dropWarning logs the first drop at once, and later ones at intervals.
+type dropWarning struct {
+	logger *log.Logger
+	cause  string
+	total  uint64
+	next   time.Time
+}
+
+func (w *dropWarning) count() {
+	w.total++
+	if now := time.Now(); !now.Before(w.next) {
+		w.next = now.Add(timeBetweenDropWarnings)
+		w.logger.Printf("[WARN] cluster: %s. It has dropped %d so far", w.cause, w.total)
+	}
+}
