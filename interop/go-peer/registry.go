@@ -188,7 +188,7 @@ func runRegistry(o *options, c *memberlist.Config) error {
 	r.list.Store(list)
 	r.runCommands(list)
 	if err := list.Leave(time.Minute); err != nil {
-		return err
+		log.Printf("[WARN] go-peer: leave: %v", err)
 	}
 	return list.Shutdown()
 }

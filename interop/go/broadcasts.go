@@ -55,6 +55,8 @@ type gossip struct {
 	queue    []*broadcast // oldest first
 	newest   map[broadcastKey]keyState
 	arrivals uint64
+
+	lastAwaited uint64 // the number of our last broadcast that a leave waits for; 0 before a leave
 }
 
 type broadcastKey struct {
@@ -72,6 +74,23 @@ type broadcast struct {
 }
 
 func (b *broadcast) isOwn() bool { return b.id.sender == nil }
+
+// isAwaited reports whether the broadcast holds a leave back, because it still depends on us.
+func (g *gossip) isAwaited(b *broadcast) bool {
+	return b.isOwn() && b.number <= g.lastAwaited && b.transmits < transmitsBeforeLeaving
+}
+
+// byTurn puts those first that were sent least often. Before them come those that a leave waits
+// for, or a flow of new ones could prolong it without bound.
+func (g *gossip) byTurn(a, b *broadcast) int {
+	switch {
+	case g.isAwaited(a) == g.isAwaited(b):
+		return a.transmits - b.transmits
+	case g.isAwaited(a):
+		return -1
+	}
+	return +1
+}
 
 func (g *gossip) add(b *broadcast) {
 	if b.id.key != "" {
@@ -117,12 +136,12 @@ func (n *Node) admitBroadcast(sender *member, e envelope) bool {
 	return true
 }
 
-// takeBroadcasts fills a packet, beginning with the broadcasts that were sent least often.
+// takeBroadcasts fills a packet.
 func (n *Node) takeBroadcasts(overhead, limit int) (messages [][]byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	g := &n.gossip
-	for _, b := range slices.SortedStableFunc(slices.Values(g.queue), func(a, b *broadcast) int { return a.transmits - b.transmits }) {
+	for _, b := range slices.SortedStableFunc(slices.Values(g.queue), g.byTurn) {
 		if size := overhead + len(b.message); size <= limit {
 			limit -= size
 			b.transmits++

@@ -12,6 +12,7 @@ import (
 	"bytes"
 	"log"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,6 +36,8 @@ type packetQueue struct {
 	packets chan *memberlist.Packet
 	bytes   atomic.Int64
 	drops   dropWarning
+
+	added, sorted atomic.Uint64 // packets since the start
 }
 
 func newPacketQueue(logger *log.Logger) *packetQueue {
@@ -52,6 +55,7 @@ func (q *packetQueue) add(packet *memberlist.Packet) {
 		return
 	}
 	q.bytes.Add(size)
+	q.added.Add(1)
 	q.packets <- packet
 }
 
@@ -80,6 +84,7 @@ func (n *Node) sortPackets() {
 				n.onEnvelope(message, true)
 			}
 		}
+		t.arrived.sorted.Add(1)
 	}
 }
 
@@ -91,56 +96,104 @@ func isNewsOfTable(message []byte) bool {
 		bytes.HasPrefix(message[envelopeHeadBytes:], []byte(tablePrefix))
 }
 
-// messageQueue is the inbox. It holds the messages that wait for OnMessage.
+// messageQueue is the inbox. It holds the messages that wait for OnMessage, and knows which ones
+// are being handled. Each message gets a ticket, which is higher than all earlier ones.
 type messageQueue struct {
 	filled signal
 
 	mu      sync.Mutex // is held with no other lock of the node
-	waiting []Message  // oldest first
-	bytes   int        // of the waiting
+	tickets uint64
+	waiting []waitingMessage // oldest first
+	bytes   int              // of the waiting
+	running map[uint64]struct{}
 	drops   dropWarning
 }
 
+type waitingMessage struct {
+	Message
+	ticket uint64
+}
+
 func newMessageQueue(logger *log.Logger) *messageQueue {
-	return &messageQueue{filled: make(signal, 1), drops: dropWarning{logger: logger, cause: "OnMessage is too slow, and its queue is full"}}
+	return &messageQueue{
+		filled: make(signal, 1), running: map[uint64]struct{}{},
+		drops: dropWarning{logger: logger, cause: "OnMessage is too slow, and its queue is full"},
+	}
 }
 
 func sizeOf(m Message) int { return len(m.Sender) + len(m.Topic) + len(m.Payload) }
 
-func (b *messageQueue) add(m Message) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.waiting) == maxInboxMessages || b.bytes+sizeOf(m) > maxInboxBytes {
-		b.drops.count()
+func (q *messageQueue) add(m Message) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == maxInboxMessages || q.bytes+sizeOf(m) > maxInboxBytes {
+		q.drops.count()
 		return
 	}
-	b.waiting, b.bytes = append(b.waiting, m), b.bytes+sizeOf(m)
-	b.filled.raise()
+	q.tickets++
+	q.waiting, q.bytes = append(q.waiting, waitingMessage{m, q.tickets}), q.bytes+sizeOf(m)
+	q.filled.raise()
 }
 
-func (b *messageQueue) take() (m Message, ok bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.waiting) == 0 {
-		b.waiting = nil // releases the memory of a peak
+// take returns the oldest message, which counts as being handled until end.
+func (q *messageQueue) take() (m waitingMessage, ok bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == 0 {
+		q.waiting = nil // releases the memory of a peak
 		return m, false
 	}
-	m, b.waiting[0] = b.waiting[0], Message{}
-	b.waiting, b.bytes = b.waiting[1:], b.bytes-sizeOf(m)
+	m, q.waiting[0] = q.waiting[0], waitingMessage{}
+	q.waiting, q.bytes = q.waiting[1:], q.bytes-sizeOf(m.Message)
+	q.running[m.ticket] = struct{}{}
 	return m, true
 }
 
-func (b *messageQueue) clear() (dropped int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	dropped, b.waiting, b.bytes = len(b.waiting), nil, 0
+// begin is for a message that is handled without waiting here.
+func (q *messageQueue) begin() (ticket uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.tickets++
+	q.running[q.tickets] = struct{}{}
+	return q.tickets
+}
+
+func (q *messageQueue) end(ticket uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	delete(q.running, ticket)
+}
+
+func (q *messageQueue) lastTicket() uint64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.tickets
+}
+
+func (q *messageQueue) unhandledUpTo(last uint64) int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	count := sort.Search(len(q.waiting), func(i int) bool { return q.waiting[i].ticket > last })
+	for ticket := range q.running {
+		if ticket <= last {
+			count++
+		}
+	}
+	return count
+}
+
+func (q *messageQueue) clear() (dropped int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	dropped, q.waiting, q.bytes = len(q.waiting), nil, 0
 	return dropped
 }
 
 func (n *Node) deliverMessages() {
 	for n.ctx.Err() == nil {
 		if m, ok := n.inbox.take(); ok {
-			n.options.OnMessage(m)
+			n.options.OnMessage(m.Message)
+			n.inbox.end(m.ticket)
 			continue
 		}
 		select {

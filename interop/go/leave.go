@@ -2,6 +2,9 @@ package cluster
 
 import (
 	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -12,92 +15,203 @@ const (
 	longestRoundTrip       = 500 * time.Millisecond
 )
 
-// Leave finishes the node's work, and then tells the cluster as [memberlist.Memberlist.Leave] does.
+// Leave finishes the node's work and tells the cluster, within the timeout, or without a limit if
+// that is 0. It takes these steps:
 //
-// From now on, the node refuses requests with [ErrLeaving]. Its running handlers, its open requests
-// and sends, and its queued broadcasts get half of the timeout, or TCPTimeout if the timeout is 0.
-// It logs what it gives up. A handler should call Leave in a new goroutine, or it waits for itself.
+//  1. It refuses new requests with [ErrLeaving], and finishes its running handlers, its open
+//     requests and sends, and its queued broadcasts. This may take half of the timeout. Without
+//     one, requests get TCPTimeout.
+//  2. It announces the leave, as [memberlist.Memberlist.Leave] does.
+//  3. If it has served requests, it stays for half a second, or ProbeTimeout if that is shorter,
+//     and refuses those that were under way.
+//  4. It waits until OnMessage has handled the messages that had arrived by the end of step 2, and
+//     for the calls of the delegate's NotifyMsg that were running then.
 //
-// A node that has served requests then stays for half a second, or ProbeTimeout if that is shorter,
-// within the timeout. It refuses the requests that were under way.
+// A handler of requests or messages must call Leave in a new goroutine, or it waits for itself.
 //
-// It fails with [ErrShutdown], or if the news of the leave has not gone out within the timeout.
+// If its time is too short, the node has left anyway. The error then matches
+// [context.DeadlineExceeded], and says what was given up. Sends and requests do not fail the leave
+// if the other member has failed or left, or answers no ping. Leave also fails with [ErrShutdown].
 func (n *Node) Leave(timeout time.Duration) error {
-	began, rest := time.Now(), timeout
-	if timeout <= 0 {
-		n.drain(n.config.TCPTimeout)
-	} else {
-		n.drain(timeout / 2)
-		rest -= min(time.Since(began), timeout/2)
+	began, whole, half := time.Now(), n.ctx, n.ctx
+	if timeout > 0 {
+		var cancelWhole, cancelHalf context.CancelFunc
+		whole, cancelWhole = context.WithTimeout(n.ctx, timeout)
+		defer cancelWhole()
+		half, cancelHalf = context.WithTimeout(n.ctx, timeout/2)
+		defer cancelHalf()
 	}
+	n.finishOwnWork(half)
 	if n.ctx.Err() != nil {
 		return ErrShutdown // memberlist would panic
 	}
-	if err := n.Memberlist.Leave(rest); err != nil {
-		return err
+	var lost losses
+	unfinished := n.judgeOpenWork()
+	lost.add(n.unsentBroadcasts(), "queued broadcasts")
+
+	rest := time.Duration(0)
+	if timeout > 0 {
+		rest = timeout - min(time.Since(began), timeout/2)
 	}
-	// If the process ends while a request is under way, its caller cannot tell whether it was
-	// handled.
-	if n.hasCallers.Load() && n.NumMembers() > 0 {
-		stay := min(n.config.ProbeTimeout, longestRoundTrip)
-		if timeout > 0 {
-			stay = min(stay, timeout-time.Since(began))
-		}
-		select {
-		case <-n.ctx.Done():
-		case <-time.After(stay):
-		}
+	if err := n.Memberlist.Leave(rest); err != nil { // its only error is the timeout
+		lost = append(lost, "the announcement")
 	}
-	return nil
+	last := n.lastAcceptedMessage(whole)
+	n.stayForRequestsUnderWay(whole)
+	pollUntil(whole, func() bool { return n.inbox.unhandledUpTo(last) == 0 && unfinished.openPings.Load() == 0 })
+	if n.ctx.Err() != nil {
+		return ErrShutdown
+	}
+	lost.add(int(unfinished.requests.Load()), "open requests")
+	lost.add(int(unfinished.sends.Load()), "unsent messages")
+	lost.add(n.inbox.unhandledUpTo(last), "received messages")
+	if len(lost) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: the node has left, but has given up %s", context.DeadlineExceeded, strings.Join(lost, ", "))
+}
+
+// losses names what a leave has given up.
+type losses []string
+
+func (l *losses) add(count int, what string) {
+	if count > 0 {
+		*l = append(*l, fmt.Sprintf("%d %s", count, what))
+	}
+}
+
+// work is a send, a request or a running handler that Leave waits for. n.mu guards it.
+type work struct {
+	member string // the other side; empty while RequestOwner has chosen none
+	isSend bool
 }
 
 // beginWork has Leave wait for endWork. It returns false if the node is leaving already, so that a
 // steady flow of calls cannot hold the node back.
-func (n *Node) beginWork() bool {
+func (n *Node) beginWork(w *work) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.isLeaving.Load() {
 		return false
 	}
-	n.openWork.Add(1)
+	n.openWork[w] = struct{}{}
 	return true
 }
 
-func (n *Node) endWork() { n.openWork.Add(-1) }
-
-func (n *Node) drain(timeout time.Duration) {
+func (n *Node) redirectWork(w *work, member string) {
 	n.mu.Lock()
-	n.isLeaving.Store(true)
-	n.wakeJoinWaiters()
-	n.mu.Unlock()
-	ctx, cancel := context.WithTimeout(n.ctx, timeout)
-	defer cancel()
-	pollUntil(ctx, func() bool { return n.openWork.Load() == 0 })
+	defer n.mu.Unlock()
+	w.member = member
+}
 
-	// The last handlers may have broadcast, too.
+func (n *Node) endWork(w *work) {
 	n.mu.Lock()
-	last := n.gossip.number
-	n.mu.Unlock()
-	pollUntil(ctx, func() bool { return n.unsentBroadcasts(last) == 0 })
-
-	if work, broadcasts := n.openWork.Load(), n.unsentBroadcasts(last); work > 0 || broadcasts > 0 {
-		n.logger.Printf("[WARN] cluster: Leaving with %d open requests or sends, and %d queued broadcasts", work, broadcasts)
+	defer n.mu.Unlock()
+	delete(n.openWork, w)
+	if n.isLeaving.Load() {
+		n.gossip.lastAwaited = n.gossip.number // a handler may have broadcast
 	}
 }
 
-// unsentBroadcasts counts our broadcasts up to that number which still depend on us.
-func (n *Node) unsentBroadcasts(last uint64) (count int) {
+func (n *Node) finishOwnWork(ctx context.Context) {
+	n.mu.Lock()
+	n.isLeaving.Store(true)
+	n.gossip.lastAwaited = n.gossip.number
+	n.wakeJoinWaiters()
+	n.mu.Unlock()
+	// A request need never end. A send does, because its stream fails without progress.
+	_, hasTimeout := ctx.Deadline()
+	began := time.Now()
+	pollUntil(ctx, func() bool {
+		awaitsRequests := hasTimeout || time.Since(began) < n.config.TCPTimeout
+		return !n.hasOpenWork(awaitsRequests) && n.unsentBroadcasts() == 0
+	})
+}
+
+func (n *Node) hasOpenWork(countsRequests bool) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for w := range n.openWork {
+		if (w.isSend && n.members[w.member] != nil) || (!w.isSend && countsRequests) {
+			return true
+		}
+	}
+	return false
+}
+
+// unfinishedWork counts what a leave has given up although the other side is well. The counts are
+// complete once no ping is open.
+type unfinishedWork struct{ requests, sends, openPings atomic.Int64 }
+
+// judgeOpenWork pings each member with open work, because memberlist does not tell whom it
+// suspects. It does not wait for the answers, which would delay the announcement.
+func (n *Node) judgeOpenWork() *unfinishedWork {
+	n.mu.Lock()
+	byMember := map[string][]work{}
+	for w := range n.openWork {
+		byMember[w.member] = append(byMember[w.member], *w)
+	}
+	n.mu.Unlock()
+	u := &unfinishedWork{}
+	for member, open := range byMember {
+		count := func() {
+			for _, w := range open {
+				if w.isSend {
+					u.sends.Add(1)
+				} else {
+					u.requests.Add(1)
+				}
+			}
+		}
+		if member == "" || member == n.config.Name {
+			count()
+			continue
+		}
+		n.logger.Printf("[WARN] cluster: Leaving with %d open requests or sends that involve %q", len(open), member)
+		u.openPings.Add(1)
+		go func() {
+			defer u.openPings.Add(-1)
+			if n.acks(member) {
+				count()
+			}
+		}()
+	}
+	return u
+}
+
+// unsentBroadcasts counts the broadcasts that a leave still waits for.
+func (n *Node) unsentBroadcasts() (count int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if len(n.members) <= 1 {
 		return 0 // nobody is there to hear them
 	}
 	for _, b := range n.gossip.queue {
-		if b.isOwn() && b.number <= last && b.transmits < transmitsBeforeLeaving {
+		if n.gossip.isAwaited(b) {
 			count++
 		}
 	}
 	return count
+}
+
+// lastAcceptedMessage returns the ticket of the last message that has arrived. That may still be in
+// the queue of packets.
+func (n *Node) lastAcceptedMessage(ctx context.Context) uint64 {
+	packets := n.transport.arrived
+	added := packets.added.Load()
+	pollUntil(ctx, func() bool { return packets.sorted.Load() >= added })
+	return n.inbox.lastTicket()
+}
+
+// stayForRequestsUnderWay keeps the process from ending while a request is under way, whose caller
+// could not tell whether it was handled.
+func (n *Node) stayForRequestsUnderWay(ctx context.Context) {
+	if n.hasCallers.Load() && n.NumMembers() > 0 {
+		select {
+		case <-ctx.Done():
+		case <-time.After(min(n.config.ProbeTimeout, longestRoundTrip)):
+		}
+	}
 }
 
 func pollUntil(ctx context.Context, isDone func() bool) {

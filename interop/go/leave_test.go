@@ -6,8 +6,10 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -38,6 +40,160 @@ func leaveAndStop(n *Node, timeout time.Duration) chan error {
 	return inBackground(func() error {
 		defer n.Shutdown()
 		return n.Leave(timeout)
+	})
+}
+
+func (w *network) givesUp(err error, what string) {
+	w.Helper()
+	w.fails(err, context.DeadlineExceeded)
+	if !strings.Contains(err.Error(), what) {
+		w.Fatalf("%q lacks %q", err, what)
+	}
+}
+
+func TestLeaveHandlesWhatHasArrivedOrSaysSo(t *testing.T) {
+	for _, timeout := range []time.Duration{0, 25 * time.Second, 5 * time.Second} {
+		simulate(t, func(w *network) {
+			handled, options := counts(50 * time.Millisecond) // 20 s for all
+			a, b := w.start("a", Options{}), w.start("b", options)
+			for range 400 {
+				inject(b, "a", nil)
+			}
+			began := time.Now()
+			if err := b.Leave(timeout); timeout == 5*time.Second {
+				w.givesUp(err, "received messages")
+				expect(w, []time.Duration{time.Since(began)}, timeout)
+			} else {
+				w.ok(err)
+				expect(w, []int64{handled.Load()}, 400)
+			}
+			expect(w, []bool{a.isMember("b")}, false)
+		})
+	}
+}
+
+// slowDelegate takes as long for a raw message as that function does.
+type slowDelegate struct {
+	noDelegate
+	handle func(Message)
+}
+
+func (d slowDelegate) NotifyMsg([]byte) { d.handle(Message{}) }
+
+func TestLeaveWaitsForTheHandlerOfAMessageFromAStream(t *testing.T) {
+	for _, isRaw := range []bool{false, true} {
+		simulate(t, func(w *network) {
+			handled, options := counts(30 * time.Second)
+			a := w.start("a", Options{})
+			b := w.start("b", options, func(c *memberlist.Config) { c.Delegate = slowDelegate{handle: options.OnMessage} })
+			if isRaw {
+				w.ok(a.SendReliable(b.LocalNode(), []byte("raw")))
+			} else {
+				w.ok(a.Send(w.Context(), "b", "t", []byte(large)))
+			}
+			synctest.Wait()
+			w.ok(b.Leave(0))
+			expect(w, []int64{handled.Load()}, 1)
+		})
+	}
+}
+
+func TestAFloodDoesNotProlongALeave(t *testing.T) {
+	simulate(t, func(w *network) {
+		handled, options := counts(20 * time.Millisecond)
+		_, b := w.start("a", Options{}), w.start("b", options)
+		left := make(chan error, 1)
+		for i := 0; i < 2000 && len(left) == 0; i++ { // twice as fast as the handler
+			if i == 400 {
+				go func() { left <- b.Leave(0) }()
+			}
+			inject(b, "a", nil)
+			time.Sleep(10 * time.Millisecond)
+		}
+		expect(w, drain(left), nil)
+		expect(w, []bool{handled.Load() >= 400}, true)
+	})
+}
+
+func TestOwnBroadcastsGetHalfOfTheTimeoutOrAllTheyNeed(t *testing.T) {
+	for _, timeout := range []time.Duration{0, 10 * time.Second} {
+		simulate(t, func(w *network) {
+			handled, options := counts(0)
+			a, b := w.start("a", options), w.start("b", Options{})
+			for range 200 { // they take longer than TCPTimeout
+				w.ok(b.Broadcast("t", "", make([]byte, 1000)))
+			}
+			left := leaveAndStop(b, timeout)
+			if timeout == 0 {
+				w.ok(<-left)
+				expect(w, []int64{handled.Load()}, 200)
+				return
+			}
+			time.Sleep(timeout/2 - 200*time.Millisecond)
+			expect(w, []bool{a.isMember("b")}, true)
+			w.givesUp(<-left, "broadcasts")
+			w.eventually("b has left", func() bool { return !a.isMember("b") })
+		})
+	}
+}
+
+func TestLaterBroadcastsDoNotStarveThoseThatALeaveWaitsFor(t *testing.T) {
+	simulate(t, func(w *network) {
+		_, b := w.start("a", Options{}), w.start("b", Options{})
+		w.ok(b.Broadcast("t", "", make([]byte, 1000)))
+		left := leaveAndStop(b, 20*time.Second)
+		for range 900 {
+			_ = b.Broadcast("t", "", make([]byte, 1000)) // fails after the shutdown
+		}
+		began := time.Now()
+		w.ok(<-left)
+		expect(w, []bool{time.Since(began) < 5*time.Second}, true)
+	})
+}
+
+func TestAnUnfinishedSendFailsALeaveOnlyIfItsMemberIsWell(t *testing.T) {
+	for _, state := range []string{"well", "silent", "gone"} {
+		simulate(t, func(w *network) {
+			patient := func(c *memberlist.Config) { c.TCPTimeout, c.ProbeInterval = 30*time.Second, time.Hour }
+			w.start("a", Options{}, patient)
+			w.start("c", Options{}, patient)
+			b := w.start("b", Options{}, patient)
+			w.shapeStreamsTo("a", func(net.Conn) net.Conn {
+				unread, _ := net.Pipe()
+				return unread
+			})
+			inBackground(func() error { return b.Send(w.Context(), "a", "t", []byte(large)) })
+			switch began := time.Now(); state {
+			case "well":
+				w.givesUp(b.Leave(10*time.Second), "1 unsent messages")
+			case "silent":
+				w.isolate("a")
+				w.ok(b.Leave(10 * time.Second))
+			case "gone":
+				b.onLeave("a")
+				w.ok(b.Leave(0))
+				expect(w, []bool{time.Since(began) < 5*time.Second}, true)
+			}
+		})
+	}
+}
+
+func TestALeaveWithoutATimeoutWaitsForASlowSend(t *testing.T) {
+	simulate(t, func(w *network) {
+		handled, options := counts(0)
+		_, b := w.start("a", options, func(c *memberlist.Config) { c.TCPTimeout = time.Minute }), w.start("b", Options{})
+		w.throttle("a", 50*time.Microsecond)
+		sent := inBackground(func() error { return b.Send(w.Context(), "a", "t", make([]byte, 400_000)) }) // 20 s
+		w.ok(<-leaveAndStop(b, 0))
+		w.ok(<-sent)
+		w.eventually("it arrives", func() bool { return handled.Load() == 1 })
+	})
+}
+
+func TestALeaveThatCannotBeAnnouncedInTimeSaysSo(t *testing.T) {
+	simulate(t, func(w *network) {
+		_, b := w.start("a", Options{}), w.start("b", Options{})
+		w.givesUp(b.Leave(time.Millisecond), "announcement")
 	})
 }
 
@@ -79,11 +235,11 @@ func TestLeaveStaysForRequestsUnderWayOnlyIfTheNodeHasCallers(t *testing.T) {
 	expect(t, []time.Duration{timeOfLeave(true, short)}, short)
 }
 
-func TestLeaveGivesUpAfterHalfOfItsTimeout(t *testing.T) {
+func TestLeaveGivesUpRequestsAfterHalfOfItsTimeout(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, b := w.start("a", Options{}), w.start("b", answersAfter(15*time.Second))
 		call := w.askForWork(a, "b", "")
-		w.ok(<-leaveAndStop(b, 20*time.Second))
+		w.givesUp(<-leaveAndStop(b, 20*time.Second), "1 open requests")
 		w.fails(<-call, ErrNoMember)
 	})
 }

@@ -121,7 +121,10 @@ func TestAllWaitingCallsOfRequestOwnerWakeAtOnce(t *testing.T) {
 				}
 				a.countJoins(-1)
 				synctest.Wait()
-				expect(w, []int64{a.openWork.Load()}, 10)
+				a.mu.Lock()
+				open := len(a.openWork)
+				a.mu.Unlock()
+				expect(w, []int{open}, 10)
 				began := time.Now() // on virtual time, which passes only if a call sleeps
 				row.endWait(a)
 				for _, call := range calls {

@@ -30,8 +30,8 @@ func (n *Node) Request(ctx context.Context, member, topic string, payload []byte
 	if err := checkTopic(topic); err != nil {
 		return nil, err
 	}
-	if n.beginWork() {
-		defer n.endWork()
+	if w := (&work{member: member}); n.beginWork(w) {
+		defer n.endWork(w)
 	}
 	return n.request(ctx, member, topic, payload, false)
 }
@@ -41,8 +41,8 @@ func (n *Node) RequestReliable(ctx context.Context, member, topic string, payloa
 	if err := checkTopic(topic); err != nil {
 		return nil, err
 	}
-	if n.beginWork() {
-		defer n.endWork()
+	if w := (&work{member: member}); n.beginWork(w) {
+		defer n.endWork(w)
 	}
 	return n.request(ctx, member, topic, payload, true)
 }
@@ -122,17 +122,18 @@ func (n *Node) onAnswer(e envelope) {
 }
 
 func (n *Node) onRequest(e envelope) {
+	w := &work{member: e.sender}
 	switch t, handler := n.tableOf(e.topic), n.options.OnRequest[e.topic]; {
 	case t != nil:
 		// Neither slow handlers of the application nor a leave that waits for them stop replication.
 		n.startHandler(t.onRequest, e, n.tableHandlers, func() {})
 	case handler == nil:
 		n.refuse(e, verdictNoHandler, "")
-	case n.beginWork():
+	case n.beginWork(w):
 		if e.sender != n.config.Name {
 			n.hasCallers.Store(true)
 		}
-		n.startHandler(handler, e, n.handlers, n.endWork)
+		n.startHandler(handler, e, n.handlers, func() { n.endWork(w) })
 	case e.knowsAllVerdicts():
 		n.refuse(e, verdictLeaving, "")
 	}

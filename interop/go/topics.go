@@ -51,8 +51,8 @@ func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) e
 	if err := checkTopic(topic); err != nil {
 		return err
 	}
-	if n.beginWork() {
-		defer n.endWork()
+	if w := (&work{member: member, isSend: true}); n.beginWork(w) {
+		defer n.endWork(w)
 	}
 	ctx, cancel := n.untilShutdown(ctx)
 	defer cancel()
@@ -116,6 +116,7 @@ func (n *Node) receive(e envelope) {
 	case e.takesTurns:
 		n.inbox.add(n.messageOf(e))
 	default: // on the goroutine of its stream, so no full queue drops it
+		defer n.inbox.end(n.inbox.begin())
 		n.options.OnMessage(n.messageOf(e))
 	}
 }
