@@ -44,9 +44,17 @@ type Message struct {
 	Broadcast bool
 }
 
-// Send sends a message to one member: in a packet if it fits, and otherwise over a stream. Nothing
-// confirms its arrival. It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrBusy],
-// [ErrShutdown], or the error of the context or the transport.
+// Send sends a message to one member: in a packet if it fits, and otherwise over a stream. In a
+// burst of packets, it waits now and then until the member has read the earlier ones.
+//
+// Success means only that the transport has taken the whole message. Unlike send() in C++, it does
+// not mean that the message has arrived, or that the member has a handler: members confirm messages
+// only on kept connections, which this package does not have. To learn that a handler has got a
+// payload, use [Node.Request] or [Node.RequestReliable].
+//
+// It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrBusy], [ErrShutdown], or the error of
+// the context or the transport. After [ErrStream] or an error of the context, the message may have
+// arrived.
 func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) error {
 	if err := checkTopic(topic); err != nil {
 		return err
