@@ -90,8 +90,8 @@ inline constexpr Setting<Config> of_node[] = {
     {"Joining and leaving", "seed_rejoin_interval", &Config::seed_rejoin_interval, {0ms, year},
      "Time between checks for seeds that are not members yet, after quicker ones at the start. 0 means never"},
     {"Joining and leaving", "founding_delay", &Config::founding_delay, {0ms, 1h},
-     "How long a seed tries the other seeds before it founds a cluster. Unless it is 0, /readyz then "
-     "succeeds, too"},
+     "How long a seed tries the other seeds before it founds a cluster. If it is given and not 0, "
+     "/readyz then succeeds, too"},
     {"Joining and leaving", "heal_interval", &Config::heal_interval, {0ms, 1h},
      "Shortest time between routine attempts to reach a failed member. The members take turns, and the "
      "pause grows to 5m during a long absence. 0 means never, as in Go", not_with_serf},

@@ -46,6 +46,7 @@ void AddressJoin::on_reply(const JoinReply& reply) {
 void AddressJoin::judge_check(const JoinReply& reply) {
     // Pauses of 1, 2, 4 and 8 rounds of gossip lie between the five checks.
     constexpr std::uint8_t inconclusive_checks_max = 4;
+    failed_checks_ = 0;
     const auto& record = reply.record;
     if (record && record->is_here && record->is_live()) return join(Evidence::later_reply);
     if (!reply.may_be_balanced) return fail(refusal_of(record));
@@ -85,7 +86,11 @@ void AddressJoin::on_pause_over(bool has_echo) {
 
 void AddressJoin::on_failure(Error error, bool may_be_proxy) {
     if (!is_running()) return;
-    if (state_ == State::checking && may_be_proxy) return join(Evidence::check_failed);
+    // A load balancer may have led the check to a node that is down, which proves nothing either
+    // way. Its next connection goes to another node, so the check is repeated at once.
+    constexpr std::uint8_t failed_checks_max = 12;
+    if (state_ == State::checking && may_be_proxy && ++failed_checks_ < failed_checks_max)
+        return enter(State::queued);
     if (state_ == State::checking)
         error.detail = "the peer answered, but could not be asked whether it lists us: " + error.message();
     fail(std::move(error));

@@ -20,7 +20,7 @@
 // The diagram leaves out these arrows. Each exchange can end in `joined` or `failed`, and so can a
 // pause. A broken stream also fails `awaiting_merge`. A deadline or a cancellation ends every
 // state. If the reply to a push lists only us, we have dialed ourselves: the address then fails,
-// or returns to `queued` if it may be redialed.
+// or returns to `queued` if it may be redialed. So does a check that fails behind a load balancer.
 //
 // Only the on_ functions change the state. A stream's report that does not fit the state is
 // ignored, because a step that has thrown std::bad_alloc may be repeated. These always hold:
@@ -89,11 +89,11 @@ public:
         later_reply,
         /// The peer has sent us our own alive message, by gossip or with an ack (core::JoinEcho).
         echo,
-        // The last three are no proof. The peer has answered the push, but a load balancer may lead
+        // The last two are no proof. The peer has answered the push, but a load balancer may lead
         // the checks to other nodes, which have yet to hear of us by gossip. A check that does not
         // list us is then inconclusive. Only the fifth one, after 15 rounds of gossip, is taken for
         // a refusal. Without that refusal, an answered push counts as joined, as it does in Go.
-        check_failed,  ///< A check has ended in an error. It may have gone to a node that is down.
+
         /// No packet has reached us since the push, so gossip may not work, and the fifth check is
         /// no refusal either. It still is one if it lists our name at another address.
         no_gossip,
@@ -170,6 +170,7 @@ private:
     TimePoint pause_end_{};
     // How many checks did not list us, but may have reached another node than the push did.
     std::uint8_t inconclusive_checks_ = 0;
+    std::uint8_t failed_checks_ = 0;     // how many checks in a row have ended in an error
     std::uint8_t returns_ = 0;           // how often the address has led back to us
     std::uint64_t packets_at_push_ = 0;  // Stats::datagrams_received when we last pushed
     std::optional<Evidence> evidence_;

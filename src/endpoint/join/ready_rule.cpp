@@ -27,13 +27,16 @@ ReadyVerdict decide_ready(const ReadyFacts& facts, Duration probe_timeout) {
     // cluster exists, so we must not found one.
     if (facts.members > 1)
         return facts.has_member_list ? ReadyVerdict::ready : ReadyVerdict::needs_member_list;
-    if (facts.seed_status != SeedStatus::founder) return ReadyVerdict::not_joined;
+    const bool is_founder = facts.seed_status == SeedStatus::founder;
+    if (!is_founder && !facts.rejections.are_we_seed) return ReadyVerdict::not_joined;
     // A node with another label hangs up, and so does a proxy whose node is down. If a hang-up
     // kept every seed from founding, a cluster behind proxies could never start, so the first seed
     // is exempt. A reset by the network looks like a hang-up, too. The first seed may then found a
     // cluster beside a running one, and the two clusters merge at its next attempt to join.
     const bool may_found = !facts.rejections.has_hang_up || facts.rejections.are_we_first_seed;
-    return may_found ? ReadyVerdict::ready : ReadyVerdict::may_not_found;
+    // This verdict does not wait for the end of Config::founding_delay, because it names the cause.
+    if (!may_found) return ReadyVerdict::may_not_found;
+    return is_founder ? ReadyVerdict::ready : ReadyVerdict::not_joined;
 }
 
 }  // namespace memberlist::endpoint

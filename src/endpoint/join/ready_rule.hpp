@@ -30,6 +30,7 @@ struct SeedRejections {
     /// A seed has accepted the connection, and closed it unanswered.
     bool has_hang_up = false;
     bool are_we_first_seed = false;  ///< All addresses of the first seed lead to this node.
+    bool are_we_seed = false;        ///< Some address leads to this node.
 };
 
 // The most promising of the seeds that a join in the background is still waiting for.

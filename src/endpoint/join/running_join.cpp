@@ -128,6 +128,7 @@ SeedRejections RunningJoin::rejections() const {
     SeedRejections rejections;
     for (const auto& [address, join] : addresses_) {
         if (!join.error()) continue;
+        rejections.are_we_seed |= join.is_ours();
         if (is_refusal(*join.error())) ++rejections.refusals;
         rejections.has_hang_up |= join.progress() == JoinProgress::connected && is_hang_up(*join.error());
     }

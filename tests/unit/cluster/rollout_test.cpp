@@ -77,7 +77,7 @@ TEST_CASE("a seed with a wrong key or label is not ready, and says why once", "[
 TEST_CASE("the first seed founds a cluster although another seed hangs up", "[ready]") {
     Service service(1, 0, 2);
     service.start(1, "other");
-    CHECK(service.start(0).wait_until_ready(5s));
+    CHECK(service.start(0).wait_until_ready(Config().founding_delay + 1s));
 }
 
 TEST_CASE("two seeds with a new key wait for as long as two others refuse them", "[ready]") {

@@ -147,7 +147,6 @@ TEST_CASE_METHOD(Script, "an address is joined only on the evidence that is list
              {"even as a suspect", checking, reply(listing(NodeState::suspect, 1)), Evidence::later_reply},
              {"our name gets no ack", asking_own_name, no_ack, Evidence::not_ourselves},
              {"the peer echoes our record", pausing, echo, Evidence::echo},
-             {"a check through a proxy breaks", checking, proxy_broken, Evidence::check_failed},
              {"no packet has come since the push", last_check, balanced, Evidence::no_gossip},
              {"gossip has not had its time", second_check, deadline, Evidence::deadline},
          }) {
@@ -190,6 +189,18 @@ TEST_CASE_METHOD(Script, "an address fails with the error that names the cause")
         CHECK(join.state() == State::failed);
         CHECK(join.error().value_or(Errc::ok).code == row.error);
     }
+}
+
+TEST_CASE_METHOD(Script, "a check that breaks behind a proxy is repeated, until twelve have in a row") {
+    Inputs eleven;
+    for (int i = 0; i < 11; ++i) eleven = eleven + Inputs{proxy_broken, start};
+    CHECK(after(checking + eleven).state() == State::checking);
+    CHECK(after(checking + eleven + Inputs{lists_us}).evidence() == Evidence::later_reply);
+    CHECK(after(checking + eleven + Inputs{deadline}).state() == State::failed);
+    CHECK(after(checking + eleven + Inputs{proxy_broken}).error().value_or(Errc::ok).code ==
+          Errc::stream_closed);
+    // Broken checks take no time, so they must not use up those that wait for gossip.
+    CHECK(after(checking + eleven + inconclusive + eleven + inconclusive).state() == State::checking);
 }
 
 TEST_CASE_METHOD(Script, "an address ignores the reports that do not fit its state") {

@@ -52,4 +52,43 @@ TEST_CASE(
     CHECK(counters.streams_dialed == 13);
 }
 
+// A quarter of the balancer's backends are down, and a tenth of the packets get lost. A join whose
+// push reaches such a backend fails, as in Go. No other join may fail.
+void check_joins_through_balancer(std::uint32_t members, int joiners) {
+    Cluster cluster(Nodes{members}, Seed{1}, {}, Recording::counts_only);
+    cluster.run_for(10s);
+    const SocketAddress balancer = SocketAddress::parse("10.9.9.9:7946").value();
+    const SocketAddress down = SocketAddress::parse("10.9.9.8:7946").value();
+    cluster.add_idle_machine(balancer);
+    cluster.add_idle_machine(down);
+    std::vector<HostId> backends(members / 3, cluster.world().find(down));
+    for (const std::string& name : cluster.running()) backends.push_back(cluster.id(name));
+    cluster.world().set_backends(cluster.world().find(balancer), backends);
+    cluster.set_packet_loss(0.1);
+
+    std::map<std::string, OpId> joins;
+    for (int i = 0; i < joiners; ++i) {
+        const std::string name = "joiner" + std::to_string(i);
+        cluster.start(name);
+        joins[name] = cluster.join(name, {balancer.to_string()});
+        cluster.run_for(1s);
+    }
+    cluster.run_for(10s);
+    int pushed = 0;
+    for (const auto& [name, join] : joins) {
+        if (cluster.live_count(name) == 1) continue;
+        ++pushed;
+        CHECK(cluster.result(name, join)->join.joined == 1);
+    }
+    CHECK(pushed > joiners / 2);
+}
+
+TEST_CASE("no healthy join fails behind a load balancer with backends that are down") {
+    check_joins_through_balancer(12, 30);
+}
+
+TEST_CASE("no healthy join of 1,000 members fails behind such a load balancer", "[long][full]") {
+    check_joins_through_balancer(1'000, 100);
+}
+
 }  // namespace memberlist::sim::first_join_test

@@ -323,6 +323,9 @@ TEST_CASE("a join through a load balancer is refused only once gossip has had it
     SECTION("the next one reaches a backend that is down") {
         joiner.wait(200ms);
         joiner.peer_resets();
+        ++answered;
+        REQUIRE_FALSE(joiner.finished);
+        answer_for(100ms, state_of_peer(&own));
     }
     SECTION("none does, but no packets arrive") { answer_for(3s, without_us); }
     SECTION("none does, although packets arrive") {

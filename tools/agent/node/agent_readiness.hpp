@@ -22,8 +22,8 @@ bool has_found_only_itself(const JoinSummary& summary);
 class AgentReadiness {
 public:
     // If `needs_member`, the agent counts as joined only once it lists another member, or finds
-    // that it is its own only seed. This is for a node without `founding_delay`, which founds a
-    // cluster as soon as its first join fails.
+    // that it is its own only seed. Only an operator who gives --founding-delay has asked
+    // that a cluster of one count as ready.
     explicit AgentReadiness(bool needs_member) : has_joined_(!needs_member) {}
 
     // `event` is an event of memberlist or of Serf. `members` is how many members this node lists
