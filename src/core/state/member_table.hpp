@@ -42,6 +42,7 @@ struct Member : CompactNode {
     bool has_refused : 1 = false;         ///< Its host refused a probe; no direct ack since.
     bool has_returned : 1 = false;        ///< It was suspect or dead before it became alive.
     bool has_refuted : 1 = false;         ///< It was suspect before it became alive.
+    bool keeps_state : 1 = false;         ///< Its push/pulls have carried an application's state.
 
     std::unique_ptr<Suspicion> suspicion;  ///< While the state is suspect; otherwise null.
     TimerId suspicion_timer;

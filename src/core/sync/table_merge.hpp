@@ -123,6 +123,8 @@ private:
     bool is_known(const wire::PushNodeState& node, MemberId known) const;
     void apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
                      const std::optional<MemberId>& known, Effects& out);
+    void note_keeper(const wire::PushPull& remote, const TableMerge& merge);
+    std::optional<MemberId> only_peer_at(const IpAddress& ip) const;
     bool must_state_wait(const wire::PushPull& remote, Effects& out) const;
     void note_agreement(MemberId id, bool was_live, TableMerge& merge) const;
     void note_disputes(TimePoint now, std::size_t listed, const TableMerge& merge);

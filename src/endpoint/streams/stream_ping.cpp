@@ -26,7 +26,7 @@ Result<Next> StreamPing::on_message(StreamHandle& stream, const wire::StreamMess
 
 void StreamPing::on_failure(StreamHandle& stream, const Error& error) {
     if (error.code == std::errc::connection_refused) swim_.on_stream_refused(seq_no_);
-    swim_.on_stream_ping_failed(seq_no_, effects_);
+    swim_.on_stream_ping_failed(stream.now(), seq_no_, effects_);
     if (is_optional_ || leave_explains_failure(swim_.state(), stream.name())) return;
     const Logger& log = swim_.state().log;
     // As in Go, a failed dial is not logged as an error, because it is the expected result when a

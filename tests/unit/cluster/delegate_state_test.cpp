@@ -13,7 +13,9 @@ using Lines = std::vector<std::string>;
 
 // Notes what its hooks learn about the member "writer".
 struct Observer final : Delegate {
+    Bytes local_state(bool /*join*/) override { return to_bytes(own_state); }
     void merge_remote_state(BytesView state, bool /*join*/) override {
+        if (as_text(state) == own_state) return;
         seen.push_back(std::string(as_text(state)) + (node->find_node("writer") ? "" : " of a stranger"));
         merged_at = node->now();
     }
@@ -28,6 +30,7 @@ struct Observer final : Delegate {
     // Go would have merged a state that came with the leave after NotifyLeave.
     bool has_seen_hand_over() const { return seen == Lines{"last", "left"} && merged_at < left_at; }
 
+    std::string own_state = "of an observer";
     Memberlist* node = nullptr;
     Lines seen;
     TimePoint merged_at;
@@ -59,6 +62,14 @@ struct Story {
         a->seen.clear();
         b->seen.clear();
         record->text = "last";
+    }
+    // Adds members without a delegate.
+    void add_guests(int count) {
+        for (int i = 0; i < count; ++i) {
+            Config config = named("guest" + std::to_string(i));
+            config.push_pull_interval = 0s;
+            REQUIRE(nodes.emplace_back(network.create(config).value()).join("writer"));
+        }
     }
     OpId start_leave(Duration timeout) {
         return writer->start_leave(timeout, [this](std::error_code error) { results.push_back(error); });
@@ -191,7 +202,7 @@ TEST_CASE("an heir that has crashed does not delay a leave") {
     CHECK(s.a->has_seen_hand_over());
 }
 
-TEST_CASE("without time for two steps, the state goes with the leave and is merged first") {
+TEST_CASE("without time for two steps, the leave fails, and carries no state") {
     Story s;
     s.join_and_write();
     const bool is_canceled = GENERATE(true, false);
@@ -200,7 +211,85 @@ TEST_CASE("without time for two steps, the state goes with the leave and is merg
     s.network.run_for(1s);
     CHECK(s.results ==
           std::vector<std::error_code>{is_canceled ? Errc::operation_canceled : Errc::timed_out});
-    CHECK(s.a->seen == Lines{"last", "left"});
+    CHECK(s.a->seen == Lines{"left"});
+}
+
+TEST_CASE("members that have sent a state are asked before any number of guests") {
+    Story s;
+    s.add_guests(40);
+    const bool is_seed = GENERATE(true, false);
+    REQUIRE((is_seed ? s.writer->join("a") : s.a->node->join("writer")));
+    s.network.run_for(5s);
+    s.a->seen.clear();
+    s.record->text = "last";
+    s.start_leave(5s);
+    s.network.run_for(8ms);  // enough for the first three members
+    CHECK(std::ranges::count(s.a->seen, "last") == 1);
+}
+
+TEST_CASE("a member that has sent its state in a periodic push/pull is asked first, too") {
+    Story s;
+    s.add_guests(40);
+    Config config = named("keeper");
+    config.delegate = s.a;
+    config.push_pull_interval = 1s;
+    s.a->node = &s.nodes.emplace_back(s.network.create(config).value());
+    REQUIRE(s.a->node->join("guest0"));
+    REQUIRE(s.network.run_until([&] { return !s.a->seen.empty(); }, 1h));
+    s.network.run_for(100ms);
+    s.record->text = "last";
+    s.start_leave(5s);
+    s.network.run_for(8ms);
+    CHECK(std::ranges::count(s.a->seen, "last") == 1);
+}
+
+TEST_CASE("a guest does not count as an heir, so further members are asked") {
+    Story s;
+    s.add_guests(15);
+    REQUIRE(s.a->node->join("guest0"));
+    s.network.run_for(5s);
+    s.a->seen.clear();
+    s.record->text = "last";
+    CHECK(s.writer->leave(5s));
+    CHECK(s.a->has_seen_hand_over());
+}
+
+TEST_CASE("the only keeper of a state asks 16 members, and leaves without an error") {
+    Story s;
+    s.add_guests(30);
+    s.network.run_for(5s);
+    const auto states_merged = [&] {
+        std::uint64_t sum = 0;
+        for (const Memberlist& node : s.nodes) sum += node.stats().states_merged;
+        return sum;
+    };
+    const std::uint64_t before = states_merged();
+    CHECK(s.writer->leave(5s));
+    CHECK(states_merged() - before == 16);
+}
+
+TEST_CASE("a leave fails if the keepers stall, and they get no state after it") {
+    Story s;
+    s.add_guests(GENERATE(1, 5));
+    s.join_and_write();
+    for (const char* name : {"a", "b"}) s.network.pause(name, 4s);
+    const Error error = s.writer->leave(5s).error();
+    CHECK(error.code == Errc::timed_out);
+    CHECK(error.detail ==
+          "the node has left, but has given up the delegate's state, which no member has confirmed");
+    s.network.run_for(1min);
+    CHECK(std::ranges::none_of(s.a->seen, [](const std::string& line) { return line.starts_with("last"); }));
+    CHECK(s.writer->leave(5s));
+}
+
+TEST_CASE("a leave succeeds if the keepers have failed, or keep no state any more") {
+    Story s;
+    s.add_guests(2);
+    s.join_and_write();
+    s.b->node->shutdown();
+    REQUIRE(s.network.run_until([&] { return !s.writer->is_alive("b"); }, 1min));
+    s.a->own_state.clear();
+    CHECK(s.writer->leave(5s));
 }
 
 TEST_CASE("the leave does not overtake a state that is under way when its time ends") {

@@ -55,10 +55,13 @@ TEST_CASE("a leave costs no push/pull, unless it hands over the application's st
     cluster.join("guest", {"n0"});
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(6); }, 3s));
     const std::uint64_t before = cluster.state("guest").counters.streams_dialed;
+    cluster.begin("guest", endpoint::HandOver{1s});
+    cluster.run_for(1s);
     const OpId leave = cluster.begin("guest", endpoint::Leave{5s});
     cluster.run_for(2s);
     REQUIRE(cluster.result("guest", leave) != nullptr);
     CHECK(cluster.everybody_else_sees("guest", NodeState::left));
     const bool has_streams = hands_over && !application.state.empty();
-    CHECK(cluster.state("guest").counters.streams_dialed - before == (has_streams ? 3U : 0U));
+    // No member has a state of its own, so each of the five gets a ping and a push/pull.
+    CHECK(cluster.state("guest").counters.streams_dialed - before == (has_streams ? 10U : 0U));
 }
