@@ -72,13 +72,10 @@ TEST_CASE("a filter keeps request_owner() from a member without a handler") {
     Memberlist& caller = service.nodes[0];
     service.nodes[1].on_request("who", nullptr);
     const std::string key = service.key_of("n1", "n2");
-    const Error unfiltered = caller.request_owner(key, "who", "", 1s).error();
-    CHECK(unfiltered.code == Errc::unhandled_topic);
-    CHECK(unfiltered.detail.ends_with("a filter"));
-
     const auto serves = [](const Node& member) { return member.name != "n1"; };
     CHECK(as_text(caller.request_owner(key, "who", "", 1s, serves).value()) == "n2");
-    CHECK_FALSE(caller.request_owner(key, "other", "", 1s, serves).error().detail.ends_with("a filter"));
+    CHECK(caller.stats().requests == 1);
+    CHECK(caller.request_owner(key, "other", "", 1s, serves).error().code == Errc::unhandled_topic);
     const Error nobody = caller.request_owner(key, "who", "", 1s, [](const Node&) { return false; }).error();
     CHECK(nobody.code == Errc::unknown_node);
     CHECK(nobody.detail == "the filter accepts no member");
@@ -88,6 +85,53 @@ TEST_CASE("a filter keeps request_owner() from a member without a handler") {
     caller.start_request_owner(key, "who", "", 1s, serves, inherited.completion());
     service.network.run_for(1s);
     CHECK(inherited.reply == "n0");
+}
+
+TEST_CASE("request_owner() skips an owner without a handler, and remembers that for a second") {
+    Service service;
+    Memberlist& caller = service.nodes[0];
+    const std::string key = service.key_of("n1", "n2");
+    const auto ask = [&](std::string_view topic) {
+        return std::string(as_text(caller.request_owner(key, topic, "", 1s).value()));
+    };
+    const auto answer = [](const TopicRequest& request) { CHECK(request.reply("n1")); };
+    service.nodes[1].on_request("who", nullptr);
+    service.nodes[1].on_request("other", answer);
+    CHECK(ask("who") == "n2");
+    CHECK(caller.stats().requests == 2);
+
+    service.nodes[1].on_request("who", answer);
+    service.network.run_for(900ms);
+    CHECK(ask("who") == "n2");
+    CHECK(caller.stats().requests == 3);
+    CHECK(ask("other") == "n1");
+    service.network.run_for(100ms);
+    CHECK(ask("who") == "n1");
+}
+
+TEST_CASE("a remembered refusal alone does not fail request_owner()") {
+    Service service;
+    const Error nobody = service.nodes[0].request_owner("key", "new", "", 1s).error();
+    CHECK(nobody.code == Errc::unhandled_topic);
+    CHECK(nobody.detail == "no member has a handler for this request");
+    service.nodes[2].on_request("new", [](const TopicRequest& request) { CHECK(request.reply("")); });
+    CHECK(service.nodes[0].request_owner("key", "new", "", 1s));
+}
+
+TEST_CASE("request_owner() fails with unknown_node if the only member that serves the topic is leaving") {
+    Service service;
+    for (const std::size_t member : {0U, 2U}) service.nodes[member].on_request("who", nullptr);
+    service.begin_leave(1);
+    CHECK(service.nodes[0].request_owner("key", "who", "", 1s).error().code == Errc::unknown_node);
+}
+
+TEST_CASE("one request_owner() asks at most 64 members, and then advises a filter") {
+    Network network;
+    std::vector<Memberlist> nodes = test::cluster(network, 66, 2min);
+    const Error error = nodes[0].request_owner("key", "misspelled", "", 1min).error();
+    CHECK(error.code == Errc::unhandled_topic);
+    CHECK(error.detail.ends_with("a filter"));
+    CHECK(nodes[0].stats().requests == 64);
 }
 
 TEST_CASE("request_owner() asks the owner of the key, which may be the caller") {
@@ -128,10 +172,6 @@ TEST_CASE("request_owner() does not turn away from an owner that keeps the key o
     Service service;
     const std::string key = service.key_of("n1", "n2");
     Errc expected = Errc::ok;
-    SECTION("it has no handler") {
-        service.nodes[1].on_request("who", nullptr);
-        expected = Errc::unhandled_topic;
-    }
     SECTION("its handler fails") {
         service.nodes[1].on_request("who",
                                     [](const TopicRequest& request) { CHECK(request.fail("sold out")); });
