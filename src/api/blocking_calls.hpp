@@ -37,6 +37,13 @@ Result<void> send_reliable(RunningNode& node, const Node& to, BytesView payload,
 // call of the filter that is in progress.
 Result<endpoint::Finish> wait_for_owner(RunningNode& node, OwnerRequests::Arguments arguments);
 
+// Whether the node is sure to run while the calling thread waits for it.
+bool runs_while_caller_waits(const RunningNode& node);
+
+// For the end of the last Memberlist: gives the node's queued posts and broadcasts up to two
+// seconds to go out, unless nothing could run the node meanwhile.
+void wait_for_posts(RunningNode& node) noexcept;
+
 // The `alternative` text for wait_for() if its caller does not know which blocking function of
 // Memberlist was called.
 inline constexpr std::string_view any_start_function =

@@ -27,6 +27,13 @@ std::uint64_t EventReaders::push(const EventQueue::Record& record) {
     return dropped;
 }
 
+void EventReaders::warn_of_drop(TimePoint now, const Logger& log) {
+    if (!warnings_.take(now)) return;
+    log.warn(
+        "an EventStream is full, and has dropped its oldest events; read it faster, or raise its "
+        "EventStreamLimits");
+}
+
 void EventReaders::end_each(void (EventQueue::*end_queue)()) {
     std::vector<std::weak_ptr<EventQueue>> queues;
     {

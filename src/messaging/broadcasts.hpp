@@ -49,6 +49,8 @@ public:
     MessageId last_message_id() const { return last_message_id_; }
     // Whether a broadcast of ours, up to this id, has not been gossiped often enough yet.
     bool has_any_up_to(MessageId message_id) const;
+    // How many of our broadcasts have never been sent, and still may be.
+    std::size_t unsent_count() const;
     // Drops and counts our broadcasts that have never been sent. Returns how many.
     std::size_t drop_unsent();
 

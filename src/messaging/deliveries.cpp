@@ -144,6 +144,31 @@ bool Deliveries::has_any_until(TimePoint time) const {
                                [&](const auto& lane) { return lane.second.waiting.front().arrived <= time; });
 }
 
+std::size_t Deliveries::messages_until(TimePoint time) const {
+    const auto counts = [&](const Delivery& any) {
+        return any.part.role == CallPart::none && any.arrived <= time;
+    };
+    std::ptrdiff_t messages = 0;
+    for (const auto& [id, lane] : lanes_) messages += std::ranges::count_if(lane.waiting, counts);
+    return static_cast<std::size_t>(messages);
+}
+
+StatusCode Deliveries::status_of(RecordId record) const {
+    if (records_.contains(record)) return StatusCode::held;
+    return unhandled_.contains(record) ? StatusCode::no_handler : StatusCode::accepted;
+}
+
+// Each sender's next batch makes us forget its entries, so only those of senders that have fallen
+// silent can add up to the limit.
+void Deliveries::note_unhandled(RecordId record) {
+    if (unhandled_.size() == count_max) unhandled_.erase(unhandled_.begin());
+    unhandled_.insert(record);
+}
+
+void Deliveries::forget_before(RecordId record) {
+    unhandled_.erase(unhandled_.lower_bound({record.channel, 0}), unhandled_.lower_bound(record));
+}
+
 // `records_` is kept, so that the dropped messages are never confirmed as handled.
 std::size_t Deliveries::clear() {
     std::size_t messages = 0;

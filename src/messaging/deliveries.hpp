@@ -17,6 +17,7 @@
 #include <set>
 
 #include "messaging/context.hpp"
+#include "messaging/frames.hpp"
 #include "messaging/topic_envelope.hpp"
 
 namespace memberlist::messaging {
@@ -74,10 +75,18 @@ public:
     // Takes this sender's next delivery for the application, even if another sender would be next.
     std::optional<Delivery> take_of(const std::string& sender);
 
-    bool holds(RecordId record) const { return records_.contains(record); }
+    // What to tell the sender of a message that this queue has taken: `held`, `no_handler` or
+    // `accepted`.
+    StatusCode status_of(RecordId record) const;
+    // The message has left the queue, and has found no handler.
+    void note_unhandled(RecordId record);
+    // The sender has got the status of each earlier record of this channel.
+    void forget_before(RecordId record);
     bool has_any_of(const std::string& sender) const { return lanes_.contains({sender, Track::main}); }
     // Whether any sender's queue still holds a delivery that had arrived by `time`.
     bool has_any_until(TimePoint time) const;
+    // How many of the application's plain messages that had arrived by `time` still wait.
+    std::size_t messages_until(TimePoint time) const;
     std::size_t size() const { return total_.messages; }
     // Returns how many of the application's messages it has dropped.
     std::size_t clear();
@@ -120,7 +129,8 @@ private:
     LaneId last_served_;
     Lane prompt_;
     Quota::Amount total_;
-    std::set<RecordId> records_;
+    std::set<RecordId> records_;    // of the held messages
+    std::set<RecordId> unhandled_;  // at most `count_max`
     Pace pace_;
     // How much more time the deliveries in `prompt_` have had than those in the senders' queues,
     // while both kinds were waiting.

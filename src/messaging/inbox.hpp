@@ -33,7 +33,7 @@ public:
     static constexpr std::size_t channels_min = 16'384;
 
     // `context`, `receiver` and `deliveries` must outlive this object.
-    Inbox(Context& context, Receiver& receiver, const Deliveries& deliveries)
+    Inbox(Context& context, Receiver& receiver, Deliveries& deliveries)
         : context_(context), receiver_(receiver), deliveries_(deliveries) {}
 
     void on_frame(TimePoint now, StreamId id, const SocketAddress& from, BytesView frame);
@@ -79,7 +79,7 @@ private:
 
     Context& context_;
     Receiver& receiver_;
-    const Deliveries& deliveries_;
+    Deliveries& deliveries_;
     const Quota assemblies_{{.messages = channels_min, .bytes = context_.limits.held_bytes}};
     std::map<StreamId, Connection> connections_;
     std::set<StreamId> owed_;  // connections that flush() must greet, confirm or close

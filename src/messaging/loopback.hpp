@@ -9,7 +9,7 @@ namespace memberlist::messaging {
 class Loopback {
 public:
     // The four arguments must outlive this object.
-    Loopback(Context& context, MessageQueue& queue, Receiver& receiver, const Deliveries& deliveries)
+    Loopback(Context& context, MessageQueue& queue, Receiver& receiver, Deliveries& deliveries)
         : context_(context), queue_(queue), receiver_(receiver), deliveries_(deliveries) {}
 
     // Ends the messages that have been handled, and hands over a bounded number of new ones.
@@ -20,7 +20,7 @@ private:
     Context& context_;
     MessageQueue& queue_;
     Receiver& receiver_;
-    const Deliveries& deliveries_;
+    Deliveries& deliveries_;
     const std::uint64_t channel_ = context_.hash(context_.name);
     MessageId last_handed_ = 0;
 };

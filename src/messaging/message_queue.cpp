@@ -28,9 +28,10 @@ void MessageQueue::end(MessageId message_id, Outcome outcome) {
     messages_.erase(found);
 }
 
-std::size_t MessageQueue::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen) {
+std::size_t MessageQueue::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen,
+                                  MessageId last) {
     const std::size_t before = outcomes_.size();
-    for (auto next = messages_.begin(); next != messages_.end();) {
+    for (auto next = messages_.begin(); next != messages_.end() && next->first <= last;) {
         const auto entry = next++;
         if (is_chosen(entry->second)) end(entry->first, {.error = why});
     }

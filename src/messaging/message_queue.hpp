@@ -9,6 +9,7 @@
 #pragma once
 
 #include <deque>
+#include <limits>
 #include <map>
 #include <set>
 
@@ -24,6 +25,7 @@ namespace memberlist::messaging {
 
 // Numbers our messages from 1, in the order in which they were queued.
 using MessageId = std::uint64_t;
+inline constexpr MessageId every_message = std::numeric_limits<MessageId>::max();
 
 enum class Stage : std::uint8_t {
     unsent,
@@ -55,7 +57,21 @@ struct Outgoing {
     // Whether this is a request that another member has refused before.
     bool is_redirected = false;
 
-    MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, overrun}; }
+    MessageFacts facts() const {
+        return {.kind = kind,
+                .mode = mode,
+                .traffic = traffic,
+                .fit = fit,
+                .is_last_copy = is_last_copy,
+                .overrun = overrun,
+                .is_awaited = kind == Kind::message && operation != OpId{}};
+    }
+    // Whether this is a message of post() that has not been seen to arrive. No call would report
+    // its loss.
+    bool is_open_post() const {
+        return kind == Kind::message && traffic == Traffic::application && operation == OpId{} &&
+               stage != Stage::held;
+    }
     // Whether the library may choose between a packet and a stream for this message.
     bool may_take_either_path() const { return mode == SendMode::automatic && fit != Fit::too_large; }
     bool may_be_packet() const {
@@ -103,8 +119,10 @@ public:
     void add(MessageId message_id, Outgoing message);
     // Removes the message and reports its outcome. Ignores a message id that is not queued.
     void end(MessageId message_id, Outcome outcome);
-    // Fails the chosen messages. Returns their number, not counting those with `is_duplicate`.
-    std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
+    // Fails the chosen messages among those up to the id `last`. Returns their number, not counting
+    // those with `is_duplicate`.
+    std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen,
+                        MessageId last = every_message);
     std::size_t fail_all(const Error& why) {
         return fail_if(why, [](const Outgoing&) { return true; });
     }
@@ -116,6 +134,7 @@ public:
 
     // The caller may change messages, but neither their deadlines nor the set of ids.
     Messages& messages() { return messages_; }
+    const Messages& messages() const { return messages_; }
     bool empty() const { return messages_.empty(); }
     bool has_any_up_to(MessageId message_id) const {
         return !empty() && messages_.begin()->first <= message_id;

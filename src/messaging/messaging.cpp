@@ -1,6 +1,7 @@
 #include "messaging/messaging.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace memberlist::messaging {
 
@@ -30,54 +31,90 @@ bool Messaging::cancel(OpId operation) {
 
 // --- leaving -------------------------------------------------------------------------------------
 
-void Messaging::begin_drain(TimePoint now, TimePoint deadline) {
+void Messaging::begin_drain(TimePoint now, TimePoint end_of_patience, TimePoint deadline) {
     if (drain_) {
+        drain_->end_of_patience = std::min(drain_->end_of_patience, end_of_patience);
         drain_->deadline = std::min(drain_->deadline, deadline);
         return;
     }
-    drain_ = {.began = now, .deadline = deadline};
     calls_.end_background();
     responder_.begin_drain(now);
+    drain_ = {.began = now, .end_of_patience = end_of_patience, .deadline = deadline, .last = last_ids()};
 }
 
-bool Messaging::has_work_for(Drain& drain) {
-    if (drain.has_requests) {
+bool Messaging::has_work_for(TimePoint now, Drain& drain) {
+    using Phase = Drain::Phase;
+    if (now >= drain.end_of_patience) drain.phase = Phase::overtime;
+    if (drain.phase == Phase::requests) {
         const bool awaits_replies = !calls_.empty() || context_.host.may_redirect_requests();
         if (deliveries_.has_any_until(drain.began) || responder_.owes_answers() || awaits_replies)
             return true;
-        drain = {drain.began, drain.deadline, false, outbox_.last_message_id(),
-                 broadcasts_.last_message_id()};
+        drain.phase = Phase::messages;
+        drain.last = last_ids();
     }
-    return (broadcasts_.has_any_up_to(drain.last_broadcast) && context_.host.member_count() > 1) ||
-           outbox_.has_any_up_to(drain.last_message);
+    const auto is_awaited = [&](const Outgoing& message) {
+        return drain.phase == Phase::messages ||
+               (message.kind == Kind::message && is_for_alive_member(message));
+    };
+    return has_broadcasts_for_members(drain.last.broadcast) ||
+           outbox_.has_any_up_to(drain.last.message, is_awaited);
+}
+
+bool Messaging::has_broadcasts_for_members(MessageId last) const {
+    return broadcasts_.has_any_up_to(last) && context_.host.member_count() > 1;
+}
+
+bool Messaging::is_for_alive_member(const Outgoing& message) const {
+    const auto member = context_.host.find_member(message.to.name);
+    return member && member->state == NodeState::alive;
 }
 
 bool Messaging::is_drained(TimePoint now) {
-    return drain_ && (now >= drain_->deadline || !has_work_for(*drain_));
+    return drain_ && (now >= drain_->deadline || !has_work_for(now, *drain_));
 }
 
-void Messaging::end_drain(TimePoint now) {
-    const bool has_work = drain_ && now >= drain_->deadline && has_work_for(*drain_);
-    drain_.reset();
+Unsent Messaging::end_drain(TimePoint now) {
+    const std::optional<Drain> drain = std::exchange(drain_, std::nullopt);
     responder_.end_drain();
-    if (!has_work) return;
-    // Answers stay queued, because their requests were handled. An answer can still reach its
-    // caller while the leave is announced.
-    drop_unsent("leave()", [](const Outgoing& message) { return message.kind != Kind::answer; });
+    if (!drain || now < drain->end_of_patience) return {};
+    // Messages and broadcasts that are newer than those of the drain have had little time, so they
+    // go on while the leave is announced. So do answers, because their requests were handled.
+    const bool drops_broadcasts = has_broadcasts_for_members(drain->last.broadcast);
+    Unsent lost = unsent(drain->last);
+    const auto is_dropped = [](const Outgoing& message) { return message.kind != Kind::answer; };
+    const std::size_t messages = outbox_.fail_if(Errc::shutting_down, is_dropped, drain->last.message);
+    report_drops("leave()", messages, drops_broadcasts ? broadcasts_.drop_unsent() : 0);
     responder_.fail_all(now);
+    return lost;
+}
+
+bool Messaging::has_open_posts(MessageId last) const {
+    return outbox_.has_any_up_to(last, [&](const Outgoing& message) {
+        return message.is_open_post() && is_for_alive_member(message);
+    });
+}
+
+Unsent Messaging::unsent(LastIds last) const {
+    Unsent found;
+    outbox_.has_any_up_to(last.message, [&](const Outgoing& message) {
+        if (message.is_open_post() && is_for_alive_member(message)) ++found.posts[message.to.name];
+        return false;
+    });
+    if (has_broadcasts_for_members(last.broadcast)) found.broadcasts = broadcasts_.unsent_count();
+    return found;
 }
 
 void Messaging::stop() {
     calls_.end_all(Errc::shutting_down);
-    drop_unsent("shutdown()", [](const Outgoing&) { return true; });
+    const std::size_t messages = outbox_.fail_if(
+        Errc::shutting_down, [](const Outgoing&) { return true; }, every_message);
+    report_drops("shutdown()", messages, broadcasts_.drop_unsent());
     if (const std::size_t unhandled = deliveries_.clear(); unhandled > 0)
         context_.telemetry.log.warn("shutdown() leaves {messages} received messages unhandled",
                                     {{"messages", unhandled}});
 }
 
-void Messaging::drop_unsent(std::string_view cause, FunctionRef<bool(const Outgoing&)> is_dropped) {
-    const std::size_t messages = outbox_.fail_if(Errc::shutting_down, is_dropped);
-    const std::size_t broadcasts = broadcasts_.drop_unsent();
+void Messaging::report_drops(std::string_view cause, std::size_t messages, std::size_t broadcasts) {
     const std::size_t requests = responder_.open_count();
     report_outcomes();
     if (messages + broadcasts + requests == 0) return;
@@ -126,6 +163,9 @@ void Messaging::report(const Outcome& outcome) {
         if (send == sends_.end() || send->second.message_id != outcome.message_id)
             return calls_.on_outcome(outcome);
         Error error = outcome.error;
+        if (outcome.status == StatusCode::no_handler)
+            error =
+                about_member(Errc::unhandled_topic, send->second.member, " has no handler for this message");
         sends_.erase(send);
         return context_.host.finish(outcome.operation, std::move(error), {});
     }
@@ -147,8 +187,11 @@ void Messaging::flush(TimePoint now, Wire& wire) {
 
 TimePoint Messaging::next_deadline() const {
     if (deliveries_.size() > 0 || inbox_.has_work() || loopback_.has_work()) return TimePoint::min();
-    return std::min({outbox_.next_deadline(), calls_.next_deadline(), responder_.next_deadline(),
-                     drain_ ? drain_->deadline : TimePoint::max()});
+    const TimePoint next =
+        std::min({outbox_.next_deadline(), calls_.next_deadline(), responder_.next_deadline()});
+    if (!drain_) return next;
+    return std::min(next,
+                    drain_->phase == Drain::Phase::overtime ? drain_->deadline : drain_->end_of_patience);
 }
 
 }  // namespace memberlist::messaging

@@ -13,6 +13,19 @@
 
 namespace memberlist::messaging {
 
+// The application's posts and broadcasts that have not gone out. Those for members that are
+// suspected or gone are left out, because no wait would deliver them.
+struct Unsent {
+    std::map<std::string, std::size_t> posts;  // by member
+    std::size_t broadcasts = 0;
+};
+
+// The ids of the latest message and the latest broadcast at some moment.
+struct LastIds {
+    MessageId message = every_message;
+    MessageId broadcast = every_message;
+};
+
 class Messaging {
 public:
     // `context` outlives this object. `gossip_bytes_max`: the size of the largest broadcast.
@@ -29,13 +42,19 @@ public:
     // Cancels a send or a request. Returns false if the operation is neither.
     bool cancel(OpId operation);
 
-    // Refuses new requests, and waits until `deadline` at most for the work that is open now.
-    void begin_drain(TimePoint now, TimePoint deadline);
+    // Refuses new requests, and waits until `end_of_patience` at most for the work that is open
+    // now. After that, and until `deadline`, it waits only for what it sends to alive members.
+    void begin_drain(TimePoint now, TimePoint end_of_patience, TimePoint deadline);
     bool is_draining() const { return drain_.has_value(); }
     // Whether begin_drain() has been called, and the work that it waits for is done.
     bool is_drained(TimePoint now);
-    // If the deadline has passed, drops, counts and logs what the drain was still waiting for.
-    void end_drain(TimePoint now);
+    // If its patience has ended, drops, counts and logs what the drain was still waiting for.
+    // Returns the posts and broadcasts among that.
+    Unsent end_drain(TimePoint now);
+    LastIds last_ids() const { return {outbox_.last_message_id(), broadcasts_.last_message_id()}; }
+    // Whether a post to an alive member, up to this id, has not been seen to arrive.
+    bool has_open_posts(MessageId last) const;
+    Unsent unsent(LastIds last = {}) const;
     // Ends all operations with `shutting_down`, and counts and logs what was not sent.
     void stop();
 
@@ -63,28 +82,34 @@ public:
     Responder& responder() { return responder_; }
     Broadcasts& broadcasts() { return broadcasts_; }
     Receiver& receiver() { return receiver_; }
+    const Deliveries& deliveries() const { return deliveries_; }
 
 private:
     struct Send {
         std::string member;
         MessageId message_id = 0;
     };
-    // A drain finishes our work before a leave, in two phases. While `has_requests` is set, the
-    // drain waits for handlers and open requests, because they queue more messages. Then it waits
-    // for the messages and broadcasts queued up to that moment. It ignores later messages, or a
-    // node that keeps sending would never be done.
+    // A drain finishes our work before a leave. It ignores the messages that are queued after its
+    // first phase, or a node that keeps sending would never be done.
     struct Drain {
+        enum class Phase : std::uint8_t {
+            requests,  ///< It waits for handlers and open requests, because they queue messages.
+            messages,  ///< It waits for the messages and broadcasts up to `last`.
+            overtime,  ///< As before, but its patience has ended, so only alive members count.
+        };
         TimePoint began;
+        TimePoint end_of_patience;
         TimePoint deadline;
-        bool has_requests = true;
-        MessageId last_message = 0;
-        MessageId last_broadcast = 0;
+        LastIds last;
+        Phase phase = Phase::requests;
     };
 
-    bool has_work_for(Drain& drain);
+    bool has_work_for(TimePoint now, Drain& drain);
+    bool has_broadcasts_for_members(MessageId last) const;
+    bool is_for_alive_member(const Outgoing& message) const;
     void report_outcomes();
     void report(const Outcome& outcome);
-    void drop_unsent(std::string_view cause, FunctionRef<bool(const Outgoing&)> is_dropped);
+    void report_drops(std::string_view cause, std::size_t messages, std::size_t broadcasts);
 
     Context& context_;
     Outbox outbox_{context_};

@@ -36,7 +36,10 @@ void Outbox::add_notice(TimePoint now, Node to, Bytes message) {
 void Outbox::withdraw(const std::string& member, MessageId message_id, const Error& why) {
     commons_.packets.end(message_id, {.error = why});
     commons_.local.end(message_id, {.error = why});
-    if (Peer* peer = touch(member)) peer->queue().end(message_id, {.error = why});
+    Peer* const peer = touch(member);
+    if (peer == nullptr) return;
+    peer->queue().end(message_id, {.error = why});
+    peer->paced().queue().end(message_id, {.error = why});
 }
 
 void Outbox::copy_to_packets() {
@@ -44,12 +47,19 @@ void Outbox::copy_to_packets() {
         for (const auto& [message_id, message] : entry.peer.queue().messages()) {
             if (message.may_be_packet() && !message.is_duplicate) commons_.add_copy(message);
         }
+        MessageQueue& paced = entry.peer.paced().queue();
+        while (!paced.empty()) paced.move_to(commons_.packets, paced.messages().begin()->first);
     }
 }
 
-std::size_t Outbox::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen) {
-    std::size_t count = commons_.packets.fail_if(why, is_chosen) + commons_.local.fail_if(why, is_chosen);
-    for (auto& [name, entry] : peers_) count += touch(entry).queue().fail_if(why, is_chosen);
+std::size_t Outbox::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen, MessageId last) {
+    std::size_t count =
+        commons_.packets.fail_if(why, is_chosen, last) + commons_.local.fail_if(why, is_chosen, last);
+    for (auto& [name, entry] : peers_) {
+        Peer& peer = touch(entry);
+        count +=
+            peer.queue().fail_if(why, is_chosen, last) + peer.paced().queue().fail_if(why, is_chosen, last);
+    }
     return count;
 }
 
@@ -81,6 +91,10 @@ void Outbox::on_closed(TimePoint now, StreamId connection, const Error& why) {
 }
 
 void Outbox::on_one_shot_over(TimePoint now, OpId stream, const Error& result) {
+    if (const auto ping = commons_.window_pings.extract(stream); !ping.empty()) {
+        if (Peer* peer = touch(ping.mapped())) peer->paced().on_ping_over(now, stream, !result.code);
+        return;
+    }
     const auto written = commons_.one_shots.extract(stream);
     if (written.empty()) return;
     if (Peer* peer = touch(written.mapped())) peer->on_one_shot_over(now, stream, result);
@@ -185,9 +199,17 @@ TimePoint Outbox::next_deadline() const {
 }
 
 bool Outbox::has_any_up_to(MessageId message_id) const {
-    return commons_.packets.has_any_up_to(message_id) || commons_.local.has_any_up_to(message_id) ||
+    return has_any_up_to(message_id, [](const Outgoing&) { return true; });
+}
+
+bool Outbox::has_any_up_to(MessageId message_id, FunctionRef<bool(const Outgoing&)> matches) const {
+    const auto has_any = [&](const MessageQueue& queue) {
+        return std::any_of(queue.messages().begin(), queue.messages().upper_bound(message_id),
+                           [&](const auto& entry) { return matches(entry.second); });
+    };
+    return has_any(commons_.packets) || has_any(commons_.local) ||
            std::ranges::any_of(peers_, [&](const auto& entry) {
-               return entry.second.peer.queue().has_any_up_to(message_id);
+               return has_any(entry.second.peer.queue()) || has_any(entry.second.peer.paced().queue());
            });
 }
 

@@ -27,10 +27,11 @@ public:
     // packets is full.
     void add_notice(TimePoint now, Node to, Bytes message);
     void withdraw(const std::string& member, MessageId message_id, const Error& why);
-    // For a shutdown: copies the small messages that wait for connections into packets.
+    // For a shutdown: copies the small messages that wait for connections into packets, and ends
+    // all pacing.
     void copy_to_packets();
-    // Fails the chosen messages in all queues, and returns their number.
-    std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
+    // Fails the chosen messages up to the id `last` in all queues, and returns their number.
+    std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen, MessageId last);
 
     // What the member is known to support. Null if no message to the member has needed a Peer yet.
     Capabilities* capabilities_of(std::string_view member);
@@ -51,6 +52,8 @@ public:
 
     MessageId last_message_id() const { return commons_.last_message_id; }
     bool has_any_up_to(MessageId message_id) const;
+    // Calls `matches` for the messages up to that id, until it returns true.
+    bool has_any_up_to(MessageId message_id, FunctionRef<bool(const Outgoing&)> matches) const;
     bool has_packets() const { return !commons_.packets.empty(); }
     // The outbox only fills these three queues. Its owner takes their entries.
     MessageQueue& local() { return commons_.local; }

@@ -29,7 +29,8 @@ struct MessageFacts {
     Fit fit = Fit::with_preface;
     bool is_last_copy = false;  ///< An answer for which its caller cannot ask again.
     Overrun overrun = Overrun::none;
-    bool is_queued = false;  ///< The message already waits for the connection.
+    bool is_queued = false;   ///< The message already waits for the connection.
+    bool is_awaited = false;  ///< A call of send() waits for the member's confirmation.
 };
 
 // How a member can be reached at the moment.
@@ -48,6 +49,7 @@ struct LinkFacts {
     bool can_have_stream = true;       ///< A connection to the member is open, or a stream is free.
     bool is_congested = false;         ///< A burst or a lost request was seen lately.
     bool has_queued_messages = false;  ///< Other messages wait for the connection.
+    bool lacks_connections = false;    ///< The member has shown that it keeps none, as in Go.
 };
 
 enum class Path : std::uint8_t {

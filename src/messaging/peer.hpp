@@ -1,5 +1,5 @@
-// Peer: queues the messages to one member that need a TCP stream, and sends them. It acts on what
-// Link and choose_path() decide.
+// Peer: queues the messages to one member that need a TCP stream or pacing, and sends them. It acts
+// on what Link and choose_path() decide.
 //
 // A message stays queued until it is confirmed. If the connection breaks, the next one carries the
 // same messages, provided that the member has not restarted. Not thread-safe.
@@ -13,6 +13,7 @@
 #include "messaging/batches.hpp"
 #include "messaging/link.hpp"
 #include "messaging/one_shot_streams.hpp"
+#include "messaging/paced_packets.hpp"
 
 namespace memberlist::messaging {
 
@@ -48,7 +49,11 @@ public:
 
     MessageQueue& queue() { return queue_; }
     const MessageQueue& queue() const { return queue_; }
-    bool is_unused() const { return !connection_ && one_shots_.empty() && !has_work(); }
+    PacedPackets& paced() { return paced_; }
+    const PacedPackets& paced() const { return paced_; }
+    bool is_unused() const {
+        return !connection_ && one_shots_.empty() && !has_work() && paced_.queue().empty();
+    }
     bool is_idle() const { return link_.state() == Link::State::idle && !has_work(); }
     Capabilities& capabilities() { return capabilities_; }
     const Capabilities& capabilities() const { return capabilities_; }
@@ -59,6 +64,7 @@ private:
     void note_congestion(TimePoint now, const Outgoing& message);
     void charge_send_budget(TimePoint now, Outgoing& message);
     LinkFacts link_facts(TimePoint now) const;
+    MessageQueue& packets_for(const Outgoing& message);
     void send_duplicate(Outgoing& answer);
     void reroute(TimePoint now);
     void on_greeting(TimePoint now, BytesView frame);
@@ -79,6 +85,7 @@ private:
     Link link_{capabilities_, commons_.context.probe_timeout};
     Batches batches_{commons_.context, queue_};
     OneShotStreams one_shots_{commons_, queue_};
+    PacedPackets paced_{commons_};
     std::optional<StreamId> connection_;
     OpId ping_{};
     bool wants_greeting_ = false;

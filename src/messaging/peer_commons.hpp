@@ -43,9 +43,10 @@ struct PeerCommons {
     RateLimit send_budget{socket_budget::own_bytes, socket_budget::drain_time};
     MessageQueue local{outcomes};  // messages from this node to itself
     std::map<StreamId, std::string> connections;
-    std::set<StreamId> slow_dials;          // connections whose greeting is or was late
-    std::vector<StreamId> abandoned;        // connections that the next flush closes
-    std::map<OpId, std::string> one_shots;  // streams that carry one message or one ping
+    std::set<StreamId> slow_dials;             // connections whose greeting is or was late
+    std::vector<StreamId> abandoned;           // connections that the next flush closes
+    std::map<OpId, std::string> one_shots;     // streams that carry one message or one ping
+    std::map<OpId, std::string> window_pings;  // see PacedPackets
 };
 
 }  // namespace memberlist::messaging

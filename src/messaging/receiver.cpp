@@ -115,8 +115,9 @@ bool Receiver::deliver(TimePoint now, std::optional<Delivery> next) {
         responder_.deliver(now, std::move(*next));
     } else {
         if (next->traffic == Traffic::application) deliveries_.note_handler(now);
-        if (!context_.host.handle_message(next->message))
-            context_.drop_unhandled(next->message.topic, next->from);
+        if (context_.host.handle_message(next->message)) return true;
+        if (next->record) deliveries_.note_unhandled(*next->record);
+        context_.drop_unhandled(next->message.topic, next->from);
     }
     return true;
 }

@@ -53,7 +53,7 @@ def nineteen_mib_of_random_bytes_arrive_with_a_key(cluster):
 def only_a_connection_repeats_what_is_lost(cluster):
     a, b = cluster.start(relayed=True)
     b.relay.treat("lost-packet", copies=0)
-    a.do(f"send b lost-packet {SMALL}")
+    a.do(f"post b lost-packet {SMALL}")
     until("the packet is lost", lambda: b.relay.hits)
     b.relay.treat("lost-stream", cuts=1)
     sent = a.ask(f"send b lost-stream {LARGE}")
@@ -62,7 +62,9 @@ def only_a_connection_repeats_what_is_lost(cluster):
     if are_connected(a, b):
         expect(sent, "ok")
         a.do(f"request b echo lost-request {SMALL} {PATIENT}")
-        b.hears("lost-stream", "lost-request")
+        b.relay.treat("confirmed", copies=0)
+        a.do(f"send b confirmed {SMALL}")
+        b.hears("lost-stream", "lost-request", "confirmed")
     else:
         expect(a.ask(f"request b echo lost-request {SMALL} 500"), "timed_out")
         expect(b.labels(), [])
@@ -112,7 +114,7 @@ def duplicates_are_handled_only_where_the_guide_says(cluster):
     b.relay.treat("twice-", copies=2)
     a.do(f"broadcast twice-all {SMALL}")
     b.hears("twice-all")
-    a.do(f"send b twice-sent {SMALL}", f"request b echo twice-asked {SMALL} {PATIENT}")
+    a.do(f"post b twice-sent {SMALL}", f"request b echo twice-asked {SMALL} {PATIENT}")
     expected = ["twice-all"] + ["twice-asked"] * (1 if b.kind == "cpp" else 2) + ["twice-sent"] * 2
     until("the copies arrive", lambda: len(b.handled) >= len(expected))
     expect(sorted(b.labels()), expected)
@@ -139,13 +141,12 @@ def a_broadcast_replaces_older_ones_with_its_key(cluster):
 
 
 @row("A burst of thousands", live=True)
-def a_burst_arrives_whole_only_on_a_connection(cluster):
+def a_burst_arrives_whole(cluster):
     a, b = cluster.start()
     labels = numbered(4000)
     for post in [a.begin(f"post b {label} {SMALL}") for label in labels]:
         expect(a.result(post), "ok")
-    if are_connected(a, b):
-        b.hears(*labels)
+    b.hears(*labels)
     a.do(f"request b echo after {LARGE} {PATIENT}")
     heard = b.labels()
     expect(len(heard), len(set(heard)))

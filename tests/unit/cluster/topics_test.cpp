@@ -258,7 +258,7 @@ TEST_CASE("sending to a node that is not a member yet, or no longer, fails with 
     Network network;
     auto nodes = cluster(network, 2);
     CHECK(nodes[0].send("n7", "news", {}).error().code == Errc::unknown_node);
-    CHECK(nodes[0].send("n1", "news", {}));
+    CHECK(nodes[0].send("n1", "news", {}).error().code == Errc::unhandled_topic);
     nodes[1].shutdown();
     REQUIRE(network.run_until([&] { return nodes[0].member_count() == 1; }, 1min));
     for (const SendMode mode : {SendMode::packet, SendMode::stream, SendMode::automatic})
@@ -350,7 +350,7 @@ TEST_CASE("a removed topic handler is released, and the handler for all topics t
     network.run_for(1s);
     CHECK(others.texts() == Texts{"two"});
     a.on_message({}, nullptr);
-    REQUIRE(a.send("a", "news", as_bytes("three")));
+    REQUIRE(a.post("a", "news", "three"));
     network.run_for(1s);
     CHECK(drops(a, "unhandled_topic") == 1);
 }
@@ -363,7 +363,7 @@ TEST_CASE("a handler may take itself away while it runs") {
         a.on_message("news", nullptr);
         heard += note;
     });
-    for (int i = 0; i < 2; ++i) REQUIRE(a.send("a", "news", {}));
+    for (int i = 0; i < 2; ++i) REQUIRE(a.post("a", "news", {}));
     network.run_for(1s);
     CHECK(heard == "still here");
     CHECK(drops(a, "unhandled_topic") == 1);
@@ -398,7 +398,7 @@ TEST_CASE("stats and metrics both report queued and dropped topic broadcasts") {
     // reported only when it changes
     CHECK(sink->gauges("memberlist.topics.queue").size() == reported);
 
-    REQUIRE(b.send("a", "other", {}));
+    REQUIRE(b.post("a", "other", {}));
     forge(b, a, {"outsider", {}, "x"});
     forge(b, a, {"b", number_of_now(network) + 25 * hour, "x"});
     network.run_for(3s);

@@ -1,6 +1,7 @@
 // A node on the real engine, with callbacks that advance its clock instead of sleeping.
 #include <map>
 
+#include "messaging/topic_envelope.hpp"
 #include "unit/executor/server.hpp"
 #include "unit/net/hand_clock.hpp"
 #include "unit/net/memory_transport.hpp"
@@ -191,8 +192,12 @@ TEST_CASE("a shutdown counts the waiting messages as dropped, and reports none o
 
 // The node "slow" leaves while messages of 30 ms each wait.
 struct Leaver : Pair {
-    Leaver(int messages, Duration timeout, bool has_served_a_request = false) {
+    Leaver(int messages, Duration timeout, bool has_served_a_request = false, bool are_on_topic = false) {
         start(server.create(slow_config()));
+        slow->on_message("job", [this](const TopicMessage&) {
+            seen.emplace_back("job");
+            take(work);
+        });
         if (has_served_a_request) {
             slow->on_request("t", [](const TopicRequest& request) { REQUIRE(request.reply("")); });
             bool is_answered = false;
@@ -200,14 +205,25 @@ struct Leaver : Pair {
                                  [&](std::error_code error, const Bytes&) { is_answered = !error; });
             run_until([&] { return is_answered; });
         }
-        send_messages(messages);
+        send_jobs(messages, are_on_topic);
         run_until_seen(2);
         called = clock->now();
-        leave = slow->start_leave(timeout, [this](std::error_code error) {
-            outcome = error;
-            handled = seen.size() - 1;  // without its own NodeLeft
-            taken = clock->now() - called;
-        });
+        leave = slow->start_leave(timeout, NoteEnd{{}, *this});
+    }
+    struct NoteEnd : detail::TakesDetail {
+        void operator()(const Error& error) const {
+            node.outcome = error.code;
+            node.text = error.detail;
+            node.handled = node.seen.size() - 1;  // without its own NodeLeft
+            node.taken = node.clock->now() - node.called;
+        }
+        Leaver& node;
+    };
+    void send_jobs(int count, bool are_on_topic) {
+        if (!are_on_topic) return void(send_messages(count));
+        const Bytes job = messaging::encode_topic_envelope(
+            {.topic = "job", .sender = "other", .number = {}, .key = {}, .payload = {}});
+        for (int i = 0; i < count; ++i) send(wire::UserData{job});
     }
     // Moves the clock only while the node has no work.
     void run_until(const std::function<bool()>& is_done) {
@@ -225,6 +241,7 @@ struct Leaver : Pair {
     TimePoint called;
     OpId leave{};
     std::optional<std::error_code> outcome;
+    std::string text;
     std::size_t handled = 0;
     Duration taken{};
 };
@@ -245,33 +262,55 @@ TEST_CASE("a leave does not wait for a backlog that ends just as the leave has b
     CHECK(node.taken < 1s);
 }
 
-TEST_CASE("a leave succeeds if a shutdown comes between its announcement and its wait for messages") {
+TEST_CASE("a leave fails if a shutdown comes between its announcement and its wait for messages") {
     Leaver node(1'000, 1min);
     node.run_until([&] { return node.other->member_count() == 1; });
     // The announcement ends in the step in which the last other member is gone.
     node.on_left = [&] { node.slow->shutdown(); };
     node.send_leave();
     node.run_until_left();
-    CHECK_FALSE(*node.outcome);
+    CHECK(*node.outcome == Errc::shutting_down);
 }
 
-TEST_CASE("a leave waits for waiting messages for half of its timeout, or for tcp_timeout without one") {
-    const auto [timeout, patience] =
-        GENERATE(std::pair<Duration, Duration>(8s, 4s), std::pair<Duration, Duration>(no_timeout, 10s));
-    Leaver node(1'000, timeout);
+TEST_CASE("a leave handles all received messages if its time suffices") {
+    Leaver node(1'000, GENERATE(Duration(35s), no_timeout), false, /*are_on_topic=*/GENERATE(false, true));
+    node.run_until([&] { return node.other->member_count() == 1; });
+    CHECK(node.clock->now() - node.called < 18s);
     node.run_until_left();
     CHECK_FALSE(*node.outcome);
-    CHECK(node.taken >= patience);
-    CHECK(node.taken < patience + 200ms);
+    CHECK(node.handled == 1'000);
+    CHECK(node.taken < 31s);
 }
 
-TEST_CASE("a cancel or a shutdown ends a leave's wait for messages, and the leave succeeds") {
+TEST_CASE("a leave works until its timeout, and then says how many received messages it has given up") {
+    Leaver node(1'000, 8s, false, /*are_on_topic=*/GENERATE(false, true));
+    node.run_until_left();
+    CHECK(*node.outcome == Errc::timed_out);
+    CHECK(node.text == "the node has left, but has given up " + std::to_string(1'000 - node.handled) +
+                           " received messages");
+    CHECK(node.taken >= 8s);
+    CHECK(node.taken < 8s + 200ms);
+    CHECK(node.other->member_count() == 1);
+}
+
+TEST_CASE("a flood that follows the announcement does not prolong a leave") {
+    const bool are_on_topic = GENERATE(false, true);
+    Leaver node(500, no_timeout, false, are_on_topic);
+    node.run_until([&] { return node.seen.size() > 450; });
+    node.send_jobs(500, are_on_topic);
+    node.run_until_left();
+    CHECK_FALSE(*node.outcome);
+    CHECK(node.handled >= 500);
+    CHECK(node.handled < 510);
+}
+
+TEST_CASE("a cancel or a shutdown ends a leave's wait for messages, and the leave reports that") {
     Leaver node(1'000, 1min);
     node.run_until([&] { return node.seen.size() > 100; });
-    SECTION("a cancel") { node.slow->cancel(node.leave); }
-    SECTION("a shutdown") { node.slow->shutdown(); }
+    const bool is_canceled = GENERATE(true, false);
+    is_canceled ? node.slow->cancel(node.leave) : node.slow->shutdown();
     node.run_until_left();
-    CHECK_FALSE(*node.outcome);
+    CHECK(*node.outcome == (is_canceled ? Errc::operation_canceled : Errc::shutting_down));
     CHECK(node.handled < 110);
 }
 

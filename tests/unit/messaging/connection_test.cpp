@@ -106,7 +106,7 @@ TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches its
 }
 
 TEST_CASE_METHOD(Bench, "only callers that understand it are told that we are leaving") {
-    node.begin_drain(now, now + 1s);
+    node.begin_drain(now, now + 1s, now + 1s);
     const std::uint64_t call = GENERATE(1U, 2U);
     UserMessage packet{envelope({CallPart::request, call}), {}};
     CHECK(node.receiver().on_message(now, packet) == StatusCode::leaving);

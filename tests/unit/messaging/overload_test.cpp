@@ -163,7 +163,7 @@ TEST_CASE_METHOD(Bench, "a request past its deadline is not handled, answered or
     CHECK(node.next_deadline() == now + 1s);
     accept();
     receive_extended({{1, {}, envelope({CallPart::request, 4}), 1s}});
-    node.begin_drain(now, now + 1h);
+    node.begin_drain(now, now + 1h, now + 1h);
     CHECK_FALSE(node.is_drained(now));
     CHECK(stats().requests_unanswered == 2);
     now += 1s;
@@ -178,7 +178,7 @@ TEST_CASE_METHOD(Bench, "a request past its deadline is not handled, answered or
 TEST_CASE_METHOD(Bench, "a leave waits for the handlers of what has arrived") {
     UserMessage packet{message, {}};
     node.receiver().on_user_message(now, packet);
-    node.begin_drain(now, now + 1h);
+    node.begin_drain(now, now + 1h, now + 1h);
     CHECK_FALSE(node.is_drained(now));
     take_turn();
     CHECK(node.is_drained(now));
@@ -215,8 +215,8 @@ TEST_CASE_METHOD(Bench, "a request in the name of a member that has left waits f
 TEST_CASE_METHOD(Bench, "a leave that runs out of time still sends the answers that it has") {
     receive_request(2, 1min);
     take_turn();
-    node.begin_drain(now, now);
     send(message);
+    node.begin_drain(now, now, now);
     Outgoing reply{member("b"), envelope({CallPart::reply, 2}), SendMode::stream, Kind::answer};
     reply.share = context.stream_quota.take("b", reply.message.size());
     node.responder().answer(now, host.requests.at(0), std::move(reply));

@@ -17,8 +17,8 @@ struct Sender : Bench {
                     {.topic = "t", .sender = "a", .number = {}, .key = {}, .payload = payload, .part = part}),
                 SendMode::automatic, kind};
             next.deadline = now + 1min;
-            next.operation = OpId{++operations};
             if (kind == Kind::request) {
+                next.operation = OpId{++operations};
                 node.request(now, std::move(next)).value();
             } else {
                 node.send(now, std::move(next));

@@ -96,6 +96,7 @@ TEST_CASE("a leave that is canceled just as it ends completes once", "[net]") {
 TEST_CASE("messages, pings and updates that are canceled just as they end complete once", "[net]") {
     LoopbackNode a("a"), b("b");
     REQUIRE(b->join({a.address()}));
+    a->on_message("topic", [](const TopicMessage&) {});
     const Node to = a->local_node();
     Race race;
     for (int i = 0; i < rounds; ++i) {

@@ -65,7 +65,7 @@ TEST_CASE("a message on a topic arrives with its sender, small by packet and lar
     Inbox inbox;
     a->on_message("chat", inbox.handler());
     const auto before = b->stats().streams_dialed;
-    REQUIRE(b->send("a", "chat", as_bytes("hello")));
+    REQUIRE(b->post("a", "chat", as_bytes("hello")));
     const TopicMessage hello = inbox.wait_for("hello");
     CHECK(hello.sender.name == "b");
     CHECK(hello.sender.address == b->local_node().address);

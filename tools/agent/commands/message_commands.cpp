@@ -12,7 +12,9 @@ namespace {
 Result<Json> send_to_member(CommandContext& node, const Json& arguments) {
     if (auto may = check_topics(node); !may) return may.error();
     const std::string name = member_name(arguments, "node");
-    const auto sent = node.list.send(name, text_in(arguments, "topic"), text_in(arguments, "text"));
+    constexpr std::chrono::seconds timeout{30};  // the command line waits twice as long for us
+    const auto sent = node.list.send(name, text_in(arguments, "topic"), text_in(arguments, "text"),
+                                     SendMode::automatic, timeout);
     if (!sent && sent.error().code == Errc::unknown_node) return explain_absence(node, name, sent.error());
     return when_done(sent, "sent");
 }

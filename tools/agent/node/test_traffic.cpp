@@ -60,7 +60,7 @@ void send_on_topic(const std::stop_token& stop, Memberlist list, Duration every)
         for (const Node& peer : list.members()) {
             if (peer.name == self) continue;
             const std::string payload = "topic from " + self + " to " + peer.name + ending;
-            complain_if_failed(peer.name, list.send(peer.name, "interop", as_bytes(payload)));
+            complain_if_failed(peer.name, list.post(peer.name, "interop", as_bytes(payload)));
         }
     }
 }

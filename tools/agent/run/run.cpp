@@ -9,6 +9,7 @@
 #include "agent/system/user_signals.hpp"
 #include "agent/system/worker.hpp"
 #include "base/advice.hpp"
+#include "base/leave_error.hpp"
 
 namespace memberlist::agent {
 
@@ -136,8 +137,10 @@ ExitCode serve_until_stopped(AgentNode& node, const CommandContext& context, con
     const auto left = leaves ? node.leave() : Result<void>();
     if (options.stats_every) print_stats();
     const ExitCode code = node.shut_down();
-    if (!left) complain("could not leave the cluster: " + left.error().message());
-    return left ? code : ExitCode::failure;
+    if (left) return code;
+    const bool is_announced = is_of_announced_leave(left.error());
+    complain(is_announced ? left.error().detail : "could not leave the cluster: " + left.error().message());
+    return is_announced ? code : ExitCode::failure;
 }
 
 }  // namespace
@@ -147,7 +150,8 @@ AgentProcess::AgentProcess(Options& options)
       stop_request(start_log_and_signals(options, log_level)),
       events({options.event_format, options.payload_bytes}),
       feed(1'000, options.payload_bytes),
-      readiness(!options.config.seeds.empty() && options.config.founding_delay == Duration::zero()),
+      readiness(!options.config.seeds.empty() &&
+                (!options.is_given("founding_delay") || options.config.founding_delay == Duration::zero())),
       peer_list(options.config, PeerList::usual_timeout, options.route),
       log_(options.config.log, options.config.log_level, options.config.name) {
     events.await_listening();
