@@ -87,7 +87,7 @@ TEST_CASE("no healthy join fails behind a load balancer with backends that are d
     check_joins_through_balancer(12, 30);
 }
 
-TEST_CASE("no healthy join of 1,000 members fails behind such a load balancer", "[long][full]") {
+TEST_CASE("no healthy join of 1,000 members fails behind such a load balancer", "[slow]") {
     check_joins_through_balancer(1'000, 100);
 }
 
