@@ -136,14 +136,34 @@ func TestASenderDoesNotOverrunTheSocketOfABusyMember(t *testing.T) {
 	}
 }
 
-func TestASilentMemberDelaysABurstByOneProbeTimeoutAndShortPauses(t *testing.T) {
+func TestAMemberWithoutThisPackageDoesNotDelayABurst(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("b", quiet)
 		a, began := w.start("a", Options{}, quiet), time.Now()
 		for range burst {
 			w.ok(a.Send(w.Context(), "b", "t", nil))
 		}
-		expect(w, []int{int(time.Since(began) / a.config.ProbeTimeout)}, 1)
+		expect(w, []int{int(time.Since(began) / a.config.ProbeTimeout)}, 0)
+	})
+}
+
+// silence drops every packet from now on.
+func (w *network) silence() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.drops = func(string, string, []byte) bool { return true }
+}
+
+func TestASilentMemberGetsOneWindowInEachProbeTimeout(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("b", quiet)
+		a := w.start("a", Options{}, quiet)
+		w.silence()
+		charge, began := socketCharge(len(envelope{sender: "a", topic: "t"}.encode())), time.Now()
+		for sent := 0; sent < 9*windowBytes/2; sent += charge {
+			w.ok(a.Send(w.Context(), "b", "t", nil))
+		}
+		expect(w, []int{int(time.Since(began) / a.config.ProbeTimeout)}, 4)
 	})
 }
 
@@ -265,6 +285,7 @@ func TestAMessageThatWaitsFailsIfItsMemberGoesMeanwhile(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("b", quiet)
 		a := w.start("a", Options{}, quiet)
+		w.silence()
 		charge := socketCharge(len(envelope{sender: "a", topic: "t"}.encode()))
 		for sent := 0; sent < windowBytes; sent += charge {
 			w.ok(a.Send(w.Context(), "b", "t", nil))

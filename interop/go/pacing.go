@@ -1,29 +1,19 @@
 // Keeping a burst of small messages from overflowing their receiver's socket. A socket is read in
-// order, so the answer to a request shows that the packets before it have been read.
+// order, so the ack of a ping shows that the packets before it have been read.
 
 package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sync/atomic"
+	"net"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 )
 
-const (
-	// With its stock limits, Linux gives a socket 425,984 bytes. That is room for three senders.
-	windowBytes = 128 << 10
-	// No table has an empty name, so each member refuses a request on this topic when it reads it,
-	// and no handler of the application sees it.
-	receiptTopic = tablePrefix
-	// A member refuses only maxRefusalsPerSecond requests, and other callers need some of those.
-	shortestWindowTime = 4 * time.Millisecond
-	// A member that does not answer, such as one without this package, gets a window in this time.
-	silentWindowTime = 10 * time.Millisecond
-)
+// With its stock limits, Linux gives a socket 425,984 bytes. That is room for six senders.
+const windowBytes = 64 << 10
 
 // socketCharge estimates the room that a packet takes in a socket, with the kernel's own records.
 func socketCharge(messageBytes int) int { return 1024 + messageBytes*5/4 }
@@ -33,14 +23,11 @@ type pacer struct {
 	turn  semaphore     // has one place, and guards the next three fields
 	began time.Time     // of the current window
 	bytes int           // the charges of the packets in that window
-	asked chan struct{} // closed when the last request for a receipt has ended
-
-	isAsking atomic.Bool // such a request is open
-	isSilent atomic.Bool // the last one that has ended got no answer
+	acked chan struct{} // nil until that window is pinged, and closed when the ping has ended
 }
 
 // sendPaced sends a message that fits a packet. If the member's window is full, it first waits for
-// a receipt. A window also ends after a ProbeTimeout, so a slow sender asks for none.
+// the ack of a ping. A window also ends after a ProbeTimeout, so a slow sender sends no ping.
 func (n *Node) sendPaced(ctx context.Context, p *pacer, to *memberlist.Node, message []byte) error {
 	if !p.turn.acquire(ctx) {
 		return context.Cause(ctx)
@@ -48,7 +35,7 @@ func (n *Node) sendPaced(ctx context.Context, p *pacer, to *memberlist.Node, mes
 	defer p.turn.release()
 	isFull := p.bytes >= windowBytes
 	if isFull {
-		if err := n.awaitReceipt(ctx, p, to.Name); err != nil {
+		if err := n.awaitAck(ctx, p, to); err != nil {
 			return err
 		}
 	}
@@ -56,39 +43,25 @@ func (n *Node) sendPaced(ctx context.Context, p *pacer, to *memberlist.Node, mes
 		return fmt.Errorf("%w: %q", ErrNoMember, to.Name)
 	}
 	if isFull || time.Since(p.began) >= n.config.ProbeTimeout {
-		p.began, p.bytes = time.Now(), 0
+		p.began, p.bytes, p.acked = time.Now(), 0, nil
 	}
 	p.bytes += socketCharge(len(message))
 	return n.SendBestEffort(to, message)
 }
 
-// awaitReceipt fails only if the context ends. Without an answer, it returns after a ProbeTimeout.
-func (n *Node) awaitReceipt(ctx context.Context, p *pacer, name string) error {
-	wasSilent := p.isSilent.Load()
-	if p.isAsking.CompareAndSwap(false, true) {
+// awaitAck fails only if the context ends. Without an ack, it returns after a ProbeTimeout, or one
+// lost packet would stop the sender.
+func (n *Node) awaitAck(ctx context.Context, p *pacer, to *memberlist.Node) error {
+	if p.acked == nil {
 		ended := make(chan struct{})
-		p.asked = ended
-		// The request outlasts the wait, so that a late answer ends the member's silence.
+		p.acked = ended
 		go func() {
 			defer close(ended)
-			defer p.isAsking.Store(false)
-			ctx, cancel := context.WithTimeout(n.ctx, n.config.ProbeTimeout)
-			defer cancel()
-			_, err := n.request(ctx, name, receiptTopic, nil, false)
-			p.isSilent.Store(errors.Is(err, context.DeadlineExceeded))
+			_, _ = n.Ping(to.Name, &net.UDPAddr{IP: to.Addr, Port: int(to.Port)})
 		}()
 	}
-	windowTime := silentWindowTime
-	if !wasSilent {
-		windowTime = shortestWindowTime
-		select {
-		case <-p.asked:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
 	select {
-	case <-time.After(time.Until(p.began.Add(windowTime))):
+	case <-p.acked:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
