@@ -47,7 +47,8 @@ void HandOver::ask_more(TimePoint now, Effects& out) {
         return context_.is_alive_peer(members[id]) && !is_heir(members[id]);
     });
     context_.rng.shuffle(std::span(unasked));
-    std::ranges::stable_partition(unasked, [&](MemberId id) { return members[id].keeps_state; });
+    std::stable_partition(unasked.begin(), unasked.end(),
+                          [&](MemberId id) { return members[id].keeps_state; });
     unasked.resize(std::min(unasked.size(), wanted));
     for (const MemberId id : unasked) ask(now, members[id], out);
 }
@@ -121,6 +122,10 @@ void HandOver::finish(Effects& out) {
     const std::error_code error = is_state_lost() ? make_error_code(Errc::timed_out) : std::error_code();
     for (const OpId operation : operations_) out.push(Finish{operation, error});
     operations_.clear();
+    if (!error && heirs_.size() == heirs_max && !context_.is_leaving && !has_heir(Phase::merged))
+        context_.log.warn(
+            "the delegate's state ends with this node, because none of the {count} members asked keeps one",
+            {{"count", heirs_max}});
 }
 
 void HandOver::cancel(OpId operation, Effects& out) {

@@ -48,7 +48,10 @@ struct Story {
         config.delegate = record;
         config.leave_hands_over_state = hands_over;
         config.push_pull_interval = 0s;
+        config.log = [this](const LogRecord& line) { last_line = render(line); };
+        config.log_level = LogLevel::warn;
         writer = network.create(config).value();
+        config.log = nullptr;
         for (const auto& observer : {a, b}) {
             config.name = observer == a ? "a" : "b";
             config.delegate = observer;
@@ -75,6 +78,7 @@ struct Story {
         return writer->start_leave(timeout, [this](std::error_code error) { results.push_back(error); });
     }
 
+    std::string last_line;  // of the writer's warnings
     std::vector<std::error_code> results;
     testing::Network network;
     std::shared_ptr<Record> record = std::make_shared<Record>();
@@ -254,7 +258,7 @@ TEST_CASE("a guest does not count as an heir, so further members are asked") {
     CHECK(s.a->has_seen_hand_over());
 }
 
-TEST_CASE("the only keeper of a state asks 16 members, and leaves without an error") {
+TEST_CASE("the only keeper of a state asks 16 members, and leaves with a warning") {
     Story s;
     s.add_guests(30);
     s.network.run_for(5s);
@@ -266,6 +270,7 @@ TEST_CASE("the only keeper of a state asks 16 members, and leaves without an err
     const std::uint64_t before = states_merged();
     CHECK(s.writer->leave(5s));
     CHECK(states_merged() - before == 16);
+    CHECK(s.last_line.starts_with("the delegate's state ends with this node"));
 }
 
 TEST_CASE("a leave fails if the keepers stall, and they get no state after it") {
