@@ -21,7 +21,9 @@ void MessageQueue::end(MessageId message_id, Outcome outcome) {
     outcome.kind = message.kind;
     outcome.stage = message.stage;
     if (outcome.error.code) outcome.member = message.to.name;
-    if ((outcome.error.code && !message.is_duplicate) || message.operation != OpId{})
+    // A message that waits for its handler at the member is not lost when we stop following it.
+    const bool has_arrived = message.stage == Stage::held && outcome.error.code == Errc::shutting_down;
+    if ((outcome.error.code && !message.is_duplicate && !has_arrived) || message.operation != OpId{})
         outcomes_.push_back(std::move(outcome));
     deadlines_.erase({message.deadline, message_id});
     buffers_.give_back(message.message);

@@ -14,10 +14,10 @@ namespace memberlist::messaging {
 
 class PacedPackets {
 public:
-    // In the units of socket_budget::charge_for(). A stock socket holds three windows.
-    static constexpr std::size_t window_bytes = 128 << 10;
+    // In the units of socket_budget::charge_for(). A stock socket holds six windows.
+    static constexpr std::size_t window_bytes = 64 << 10;
     // The packets of a window take a few flushes, and the ping must not overtake them.
-    static constexpr Duration ping_delay = std::chrono::milliseconds(3);
+    static constexpr Duration ping_delay = std::chrono::milliseconds(2);
 
     // `commons` outlives this object.
     explicit PacedPackets(PeerCommons& commons) : commons_(commons) {}

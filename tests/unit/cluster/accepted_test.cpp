@@ -111,7 +111,7 @@ TEST_CASE_METHOD(Burst, "a burst waits for a member without connections that doe
     network.pause("plain", 400ms);
     post(5'000);
     network.run_for(390ms);
-    CHECK(packets < 140);
+    CHECK(packets < 75);
     CHECK(a.leave(10s));
     CHECK(received == 5'000);
 }
@@ -126,7 +126,7 @@ TEST_CASE_METHOD(Burst, "a lost ping does not stop a burst, and a member that fa
     network.partition({"plain"});
     post(5'000);
     network.run_for(1'200ms);
-    CHECK((packets > 300 && packets < 420));
+    CHECK((packets > 150 && packets < 220));
     REQUIRE(network.run_until([&] { return !a.find_node("plain"); }, 1min));
     network.run_for(1ms);
     CHECK(a.stats().posts_failed > 1'000);

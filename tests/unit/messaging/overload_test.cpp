@@ -212,6 +212,17 @@ TEST_CASE_METHOD(Bench, "a request in the name of a member that has left waits f
     CHECK(host.requests.size() == 1);
 }
 
+TEST_CASE_METHOD(Bench,
+                 "a leave gives up a post that is on its way, but not one that waits for its handler") {
+    const bool has_arrived = GENERATE(false, true);
+    node.send(now, {.to = member("b"), .message = message, .mode = SendMode::stream});
+    greet();
+    if (has_arrived) confirm(StatusCode::held);
+    node.begin_drain(now, now, now);
+    CHECK(node.end_drain(now).posts.empty() == has_arrived);
+    CHECK(stats().posts_failed == (has_arrived ? 0 : 1));
+}
+
 TEST_CASE_METHOD(Bench, "a leave that runs out of time still sends the answers that it has") {
     receive_request(2, 1min);
     take_turn();

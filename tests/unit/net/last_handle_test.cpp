@@ -26,6 +26,13 @@ TEST_CASE_METHOD(Job, "what is queued arrives although the last handle is destro
     CHECK(collector->find_node("job"));  // it has not left
 }
 
+TEST_CASE_METHOD(Job, "posts to the node itself are handled before its last handle ends", "[net]") {
+    node->on_message("result", [this](const TopicMessage&) { ++handled; });
+    for (int i = 0; i < 300; ++i) REQUIRE(node->post("job", "result", ""));
+    node.reset();
+    CHECK(handled == 300);
+}
+
 TEST_CASE_METHOD(Job, "the last handle ends although its post cannot be delivered", "[net]") {
     std::promise<void> is_stuck;
     std::promise<void> has_ended;
