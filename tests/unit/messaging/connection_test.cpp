@@ -63,7 +63,11 @@ TEST_CASE_METHOD(Bench, "a burst waits for a member that is slow to greet, but n
     take_turn();
     if (is_connected) node.outbox().on_frame(now, StreamId{1}, {});
     now += 3s;
-    for (int turn = 0; turn < 3; ++turn) take_turn();  // each sends only some
+    for (int turn = 0; turn < 5; ++turn, now += PacedPackets::ping_delay) {
+        take_turn();  // each sends only some
+        for (const OpId ping : std::exchange(host.pings, {}))
+            node.outbox().on_one_shot_over(now, ping, Errc::ok);
+    }
     CHECK(host.packets == (is_connected ? Peer::burst_packets : 100));
 }
 
