@@ -41,6 +41,21 @@ struct Accepted final : Listener::Observer {
     int count = 0;
 };
 
+// UBSan needs a pipe when it first checks a type, so it must see a listener's types while
+// descriptors are left.
+void show_types_to_ubsan() {
+    asio::io_context context;
+    auto sockets = bind_to_loopback(strand_of(context));
+    Accepted accepted;
+    const auto listener =
+        std::make_shared<Listener>(strand_of(context), std::move(sockets.listening), accepted, Logger());
+    listener->start();
+    asio::ip::tcp::socket peer(context);
+    peer.connect(to_tcp_endpoint(sockets.address));
+    while (accepted.count == 0) context.run_one();
+    listener->close();
+}
+
 }  // namespace
 
 TEST_CASE("accepted streams take at most half of the descriptors") {
@@ -62,6 +77,7 @@ TEST_CASE("accepted streams take at most half of the descriptors") {
 }
 
 TEST_CASE("without a free descriptor, a connection is closed at once, and later ones are accepted") {
+    show_types_to_ubsan();
     asio::io_context context;
     auto sockets = bind_sockets(strand_of(context), *SocketAddress::parse("127.0.0.1:0"));
     REQUIRE(sockets);
@@ -70,11 +86,6 @@ TEST_CASE("without a free descriptor, a connection is closed at once, and later 
     const auto listener =
         std::make_shared<Listener>(strand_of(context), std::move(sockets->listening), accepted, Logger());
     listener->start();
-    // UBSan needs a pipe when it first checks a type, so another listener shows it those of
-    // closing.
-    Listener(strand_of(context), bind_to_loopback(strand_of(context)).listening, accepted, Logger()).close();
-    Listener::Observer* volatile const observer = &accepted;  // and this call that of the observer
-    REQUIRE(observer->may_accept());
     asio::io_context peers;
     asio::ip::tcp::socket refused(peers, address.protocol()), welcome(peers, address.protocol());
     {
