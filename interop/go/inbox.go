@@ -2,7 +2,7 @@
 // does not serve: it is short, hands out the newest message first, counts no bytes, and shares its
 // room and its goroutine with the news of failed members. So a packet takes these steps:
 //
-//  1. A goroutine that does nothing else moves it into the packetQueue, before the socket overflows.
+//  1. A goroutine of its own moves it into the packetQueue, before the socket overflows.
 //  2. sortPackets takes out its envelopes, or passes it on to memberlist if it has anything else.
 //  3. Messages and broadcasts wait in the inbox for the goroutine that calls OnMessage.
 

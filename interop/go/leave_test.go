@@ -183,7 +183,8 @@ func TestALeaveWithoutATimeoutWaitsForASlowSend(t *testing.T) {
 		handled, options := counts(0)
 		_, b := w.start("a", options, func(c *memberlist.Config) { c.TCPTimeout = time.Minute }), w.start("b", Options{})
 		w.throttle("a", 50*time.Microsecond)
-		sent := inBackground(func() error { return b.Send(w.Context(), "a", "t", make([]byte, 400_000)) }) // 20 s
+		// This message takes 20 s.
+		sent := inBackground(func() error { return b.Send(w.Context(), "a", "t", make([]byte, 400_000)) })
 		w.ok(<-leaveAndStop(b, 0))
 		w.ok(<-sent)
 		w.eventually("it arrives", func() bool { return handled.Load() == 1 })

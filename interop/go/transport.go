@@ -16,8 +16,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// transport lets the node see each packet before memberlist does, and lets a caller of Join take the
-// place of its dial. It passes everything else on.
+// transport lets the node see each packet before memberlist does, and lets a caller of Join take
+// the place of its dial. It passes everything else on.
 type transport struct {
 	memberlist.NodeAwareTransport
 	arrived       *packetQueue
