@@ -122,6 +122,15 @@ TEST_CASE_METHOD(Burst, "a burst to a distant member does not wait a round trip 
     CHECK(network.run_until([&] { return received == 5'000; }, 1'500ms));
 }
 
+TEST_CASE_METHOD(Burst, "a shutdown sends the rest of a burst at once") {
+    post(500);
+    network.run_for(1ms);
+    REQUIRE(received < 500);
+    a.shutdown();
+    network.run_for(100ms);
+    CHECK(received == 500);
+}
+
 TEST_CASE_METHOD(Burst, "a lost ping does not stop a burst, and a member that fails ends it") {
     network.partition({"plain"});
     post(5'000);

@@ -18,6 +18,15 @@ TEST_CASE_METHOD(Bench, "slow handlers confirm a batch in part, and what comes a
     CHECK(host.messages == 3);
 }
 
+TEST_CASE_METHOD(Bench, "a message that found no handler is not confirmed when its sender repeats it") {
+    const Bytes no_handler{static_cast<std::uint8_t>(StatusCode::no_handler)};
+    host.has_handler = false;
+    CHECK(receive({{1, {}, message}}) == no_handler);
+    host.has_handler = true;
+    CHECK(receive({{1, {}, message}}) == no_handler);
+    CHECK(host.messages == 0);
+}
+
 TEST_CASE_METHOD(Bench, "a repeat is refused if its request may have been forgotten") {
     for (std::uint64_t call = 1; call <= 2'000; ++call) {
         UserMessage packet{envelope({CallPart::request, call}), {}};
