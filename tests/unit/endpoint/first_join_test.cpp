@@ -55,7 +55,14 @@ TEST_CASE(
 // A quarter of the balancer's backends are down, and a tenth of the packets get lost. A join whose
 // push reaches such a backend fails, as in Go. No other join may fail.
 void check_joins_through_balancer(std::uint32_t members, int joiners) {
-    Cluster cluster(Nodes{members}, Seed{1}, {}, Recording::counts_only);
+    Cluster cluster(Seed{1}, Recording::counts_only);
+    cluster.start_many(members);
+    // One seed does not serve 1,000 joins at the same instant.
+    for (const std::string& name : cluster.running()) {
+        if (name != "n0") cluster.join(name, {"n0"});
+        cluster.run_for(10ms);
+    }
+    REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(members); }, 30min));
     cluster.run_for(10s);
     const SocketAddress balancer = SocketAddress::parse("10.9.9.9:7946").value();
     const SocketAddress down = SocketAddress::parse("10.9.9.8:7946").value();
