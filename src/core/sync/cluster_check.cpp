@@ -26,13 +26,15 @@ std::optional<ClusterMatch> ClusterCheck::advance(const wire::PushPull& reply) {
 ClusterMatch ClusterCheck::verdict() const {
     if (lists_our_side_ || (latest_loss_ && oldest_witness_ <= *latest_loss_) || remembers_us_)
         return ClusterMatch::ours;
-    if (!lists_known_) return ClusterMatch::foreign;
+    if (!lists_known_) return has_living_peers_ ? ClusterMatch::foreign_with_peers : ClusterMatch::foreign;
     if (had_peers_ && next_ == 1) return ClusterMatch::alone;
     return lists_strangers_ ? ClusterMatch::ambiguous : ClusterMatch::ours;
 }
 
 void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& address) {
     const auto is_listed_as = [&](NodeState state) { return node.state == static_cast<std::int64_t>(state); };
+    const bool is_living = is_listed_as(NodeState::alive) || is_listed_as(NodeState::suspect);
+    if (is_living && address != address_) has_living_peers_ = true;
     unlisted_failed_.erase(address);
     const auto id = context_.members.find(node.name);
     if (id == context_.self) lists_our_name_ = true;
@@ -46,7 +48,7 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
         // before the partition.
         if (is_listed_as(NodeState::dead))
             oldest_witness_ = std::min(oldest_witness_, context_.members[*id].state_changed);
-        if (is_listed_as(NodeState::alive) || is_listed_as(NodeState::suspect)) lists_our_side_ = true;
+        if (is_living) lists_our_side_ = true;
     } else if (context_.former.contains(node.name, address)) {
         lists_known_ = true;
         const LostMember& former = *context_.former.find(node.name);

@@ -55,6 +55,7 @@ private:
     bool lists_our_side_ = false;
     bool lists_known_ = false;
     bool lists_strangers_ = false;
+    bool has_living_peers_ = false;
 };
 
 }  // namespace memberlist::core

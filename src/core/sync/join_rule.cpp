@@ -12,7 +12,7 @@ namespace {
 // that failed.
 bool could_others_follow(const Findings& found, const OurSide& us) {
     if (us.has_peers || found.had_peers) return true;
-    const bool is_familiar = us.heals ? found.verdict != ClusterMatch::foreign : found.lists_failed;
+    const bool is_familiar = us.heals ? !is_foreign(found.verdict) : found.lists_failed;
     return found.omits_failed && (!is_familiar || found.omits_recently_failed);
 }
 
@@ -24,7 +24,8 @@ JoinDecision decide_join(AddressOrigin origin, const Findings& found, const OurS
         return JoinDecision::stay_apart;
     if (found.verdict == ClusterMatch::ours || us.trust == Trust::everywhere) return JoinDecision::join;
     const bool has_failed = origin == failed_member || origin == failed_in_snapshot || origin == failed_seed;
-    if (has_failed && us.trust == Trust::failed_members) return JoinDecision::join;
+    const bool is_in_other_cluster = found.verdict == ClusterMatch::foreign_with_peers;
+    if (has_failed && us.trust == Trust::failed_members && !is_in_other_cluster) return JoinDecision::join;
 
     const JoinDecision once_settled =
         stage == AttemptStage::settled ? JoinDecision::join : JoinDecision::look_again;

@@ -54,8 +54,16 @@ TEST_CASE("a node that lists only itself belongs to our cluster if it has the ex
     const SwimScript s;
     CHECK(judge(s, {home("n2")}) == ClusterMatch::ours);
     CHECK(judge(s, {{"web", SwimScript::address_of("n2")}}) == ClusterMatch::foreign);
-    CHECK(judge(s, {{"n2", at("10.0.0.2:7947")}}) == ClusterMatch::foreign);
+    CHECK(is_foreign(judge(s, {{"n2", at("10.0.0.2:7947")}})));
     CHECK(judge(s, {}) == ClusterMatch::foreign);
+}
+
+TEST_CASE("a stranger has peers only if they are living") {
+    const SwimScript s;
+    const auto state = GENERATE(NodeState::alive, NodeState::suspect, NodeState::dead, NodeState::left);
+    const bool is_living = state == NodeState::alive || state == NodeState::suspect;
+    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}, {"db", at("10.9.9.9:7946"), state}}) ==
+          (is_living ? ClusterMatch::foreign_with_peers : ClusterMatch::foreign));
 }
 
 TEST_CASE("a node belongs to our cluster if it lists a member of ours by name and address") {

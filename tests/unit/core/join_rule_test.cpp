@@ -63,6 +63,9 @@ TEST_CASE("an address is joined unasked exactly where the guide says so") {
         {"not for a failed member", failed_in_snapshot, {foreign}, lone_serf, second_look, stay_apart},
 
         {"Serf's key, a failed member", failed_member, {foreign}, serf_with_key, routine, join},
+        {"another cluster has that key", failed_member, {foreign_with_peers}, serf_with_key, settled, stay_apart},
+        {"our last seed is replaced, and has peers", failed_seed, {foreign_with_peers}, {.trust = Trust::failed_members}, settled, join},
+        {"but we miss others", failed_seed, {.verdict = foreign_with_peers, .omits_failed = true}, by_itself, settled, stay_apart},
         {"a failed seed", failed_seed, {foreign}, serf_with_key, routine, join},
         {"it failed in our last run", failed_in_snapshot, {foreign}, serf_with_key, routine, join},
         {"a seed that left", former_seed, {foreign}, serf_with_key, routine, stay_apart},

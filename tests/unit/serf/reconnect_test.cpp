@@ -90,6 +90,29 @@ TEST_CASE("Serf with a key or a label that it checks joins whoever replaces a fa
     CHECK((warnings.find("not joining the lost member server") == warnings.npos) == joins);
 }
 
+TEST_CASE("Serf stays apart from a cluster with the same key that gets a failed member's address") {
+    Network network;
+    const auto start = [&](const std::string& name, std::optional<SocketAddress> address = {}) {
+        Config config = named(name);
+        config.node.secret_key = Bytes(16, 7);
+        if (address) config.node.advertise = *address;
+        return create(network, config);
+    };
+    const TestNode ours = start("ours");
+    TestNode heir = start("failed");
+    const TestNode stranger = start("stranger");
+    REQUIRE(heir.serf.join({"ours"}));
+    const SocketAddress address = heir.serf.local_member().address;
+    network.run_for(10s);
+    heir.serf.shutdown();
+    network.run_for(3min);
+    // Under the same name, it is our member, which may have pruned us.
+    const bool has_same_name = GENERATE(false, true);
+    heir = start(has_same_name ? "failed" : "heir", address);
+    REQUIRE(heir.serf.join({"stranger"}));
+    CHECK(finds(network, ours, "stranger") == has_same_name);
+}
+
 TEST_CASE("Serf dials a failed member at every interval, until there is a reason to stop") {
     Network network;
     auto nodes = cluster(network, 2);
