@@ -2,7 +2,6 @@
 // The program stops its node at once, so the loop only reads what is queued, and ends.
 #include <serf/serf.hpp>
 
-#include <algorithm>
 #include <iostream>
 
 namespace serf = memberlist::serf;
@@ -29,11 +28,12 @@ void handle_events(const serf::Serf& node, serf::EventChannel& events) {
     using Clock = std::chrono::steady_clock;
     Clock::time_point next_tick = Clock::now() + 5s;
     while (true) {
-        if (Clock::now() >= next_tick) {
+        const Clock::time_point now = Clock::now();
+        if (now >= next_tick) {
             print_status(node);
-            while (next_tick <= Clock::now()) next_tick += 5s;  // skips the ticks that were missed
+            next_tick = now + 5s;
         }
-        const auto record = events.next(std::max<Clock::duration>(next_tick - Clock::now(), 1ms));
+        const auto record = events.next(next_tick - now);
         if (record) {
             handle(record->event);
         } else if (record.error().code != memberlist::Errc::timed_out) {

@@ -56,8 +56,8 @@ public:
     // - `shutting_down`: the node has stopped, and all events have been read.
     // - `would_deadlock`: the queue is empty, and the caller is a callback of any node of this
     //   process, or the node is in a testing::Network.
-    // - `timed_out`: no event came within `timeout`.
-    // - `invalid_argument`: `timeout` is negative.
+    // - `timed_out`: no event came within `timeout`, or the queue is empty and `timeout` is
+    //   negative.
     Result<Record> next(Duration timeout = no_timeout);
     // Takes the oldest queued event, if any, without waiting. nullopt does not tell you whether the
     // channel has ended; use next() for that.

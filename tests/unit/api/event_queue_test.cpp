@@ -84,7 +84,9 @@ TEST_CASE("a limit of zero events counts as one") {
 TEST_CASE("waiting for an event ends with the event, with the timeout, or with the node", "[loopback]") {
     const auto queue = queue_of();
     CHECK(queue->next(1ms).error().code == Errc::timed_out);
-    CHECK(queue->next(-1ns).error().code == Errc::invalid_argument);
+    CHECK(queue->next(-1ns).error().code == Errc::timed_out);
+    queue->push(record(7));
+    CHECK(queue->next(-1ns).value().sequence == 7);
     CHECK(queue->try_next() == std::nullopt);
     std::thread node([&] {
         queue->push(record(1));
