@@ -59,7 +59,7 @@ private:
         if (candidates.empty()) return node_.respond(query, as_bytes("no worker"));
         const std::string& worker = candidates[turn_ % candidates.size()].name;
         ++turn_;
-        Result<void> sent = node_.user_event("run:" + worker, query.payload, /*coalesce=*/false);
+        Result<void> sent = node_.user_event("run:" + worker, query.payload);
         if (!sent) return sent;
         return node_.respond(query, as_bytes(worker));
     }

@@ -38,6 +38,8 @@ enum class Errc {
     unknown_node,
     /// The payload is too large for the chosen send mode.
     message_too_large,
+    /// A Serf node has not joined its seeds yet, so the call would reach nobody.
+    not_ready,
 
     // --- failures of an operation; its effects up to then remain ---
     /// The node was shut down, was leaving or had left before the operation finished.

@@ -38,21 +38,20 @@ struct MEMBERLIST_API Config {
     /// bytes on the wire.
     Tags tags{};
     /// Receives every event, on the node's thread. Takes `const Event&`, or `Serf&` and `const
-    /// Event&`. The node answers no ping while the callback runs, so the callback must be quick;
-    /// `events` is for handlers that take time. May call the Serf, but not its blocking functions.
-    /// Released by shutdown().
+    /// Event&`. If it is slow, the events wait for it. But the node answers no ping while a single
+    /// call runs, so `events` is for handlers that take seconds. May call the Serf, but not its
+    /// blocking functions. shutdown() reports the events that wait, and releases it.
     NodeCallback<Event, Serf> on_event{};
 
     /// The version of Serf's protocol: 4 or 5. Consul speaks 4, Serf's agents 5. They understand
     /// each other.
     std::uint8_t protocol = 5;
-    /// Whether joining the seeds (`node.seeds`) also reports user events that were sent before this
-    /// node joined. Serf::join() has a parameter for this. Go: -replay.
+    /// Whether joining the seeds (`node.seeds`), or being found by a cluster, also reports user
+    /// events that were sent before. Serf::join() has a parameter for this. Go: -replay.
     ///
-    /// Even without this setting, a node that returns with its snapshot catches up through its
-    /// seeds or its previous members, unless it had left and does not rejoin. It does not catch up
-    /// through Serf::join() without `replay`. It can miss events: members keep only the latest 512,
-    /// and a snapshot has only the time of the newest event that the node had.
+    /// Even without this setting, a node that returns with its snapshot catches up, unless it had
+    /// left and does not rejoin. It can miss events: members keep only the latest 512, and a
+    /// snapshot has only the time of the newest event that the node had.
     bool replays_events = false;
 
     /// Collects events for this long and then reports only the last one about each member, and the
@@ -84,8 +83,8 @@ struct MEMBERLIST_API Config {
     /// Time between attempts to reach a member that failed. Go: ReconnectInterval.
     Duration reconnect_interval = std::chrono::seconds(30);
     /// How long Serf::leave(), remove_failed_node() and set_tags() wait for their news to be
-    /// gossiped. leave() gossips two messages, one after the other, and waits up to this long for
-    /// each. Go: BroadcastTimeout.
+    /// gossiped. leave() waits up to this long for the user events that are not sent yet, and again
+    /// for each of its two messages. Go: BroadcastTimeout.
     Duration broadcast_timeout = std::chrono::seconds(5);
     /// How long a node that has left still answers the others. Go: LeavePropagateDelay.
     Duration leave_propagate_delay = std::chrono::seconds(1);
@@ -110,8 +109,9 @@ struct MEMBERLIST_API Config {
     std::size_t query_response_bytes_max = 1024;
     /// Set it if another cluster that could take over our addresses has the same key and label. The
     /// node then checks whose cluster it finds at a failed member's address, as it always does
-    /// without a key or a label (docs/guarantees.md). Otherwise, it joins whoever answers there, as
-    /// Go does. This setting cannot be combined with `node.has_own_key`.
+    /// without a key or a label (docs/guarantees.md). Otherwise, it joins whoever answers there,
+    /// unless that node has another name and only strangers as peers. This setting cannot be
+    /// combined with `node.has_own_key`.
     bool shares_key_or_label = false;
     /// A file that keeps the keys, so that the node can restart after the cluster has changed them.
     /// It holds a JSON list of keys in base64, the primary one first. Empty: none. Go: KeyringFile.

@@ -42,6 +42,15 @@ struct UserEvent {
     LamportTime time = 0;  ///< When it was sent, on the cluster's event clock.
 };
 
+// Which of the user events from before a Serf::join() the node reports.
+enum class Replay : std::uint8_t {
+    /// Those that it has missed as a member of that cluster: during a partition or, with
+    /// Config::snapshot, while it was down. A new member reports none.
+    missed,
+    none,  ///< None. Go: Join(addrs, true).
+    all,   ///< All that the members keep, unless its snapshot has them. Go: Join(addrs, false).
+};
+
 // A question from a member; answer it with Serf::respond(). Go: Query.
 struct Query {
     std::string name{};    ///< Chosen by the sender.

@@ -20,7 +20,7 @@ struct KeyReport {
     /// How many members encrypt with each key. Empty with RpcClient.
     std::map<std::string, std::size_t> primary;
 
-    /// Whether every member has done what was asked.
+    /// Whether every member has done what was asked. Always true after a change that has succeeded.
     bool is_complete() const { return answers == members && failures == 0; }
 };
 

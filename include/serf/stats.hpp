@@ -17,7 +17,7 @@ struct Stats {
     LamportTime event_time = 0;              ///< The clock of user events.
     LamportTime query_time = 0;              ///< The clock of queries.
     std::size_t queued_intents = 0;          ///< Joins and leaves that are still to be gossiped.
-    std::size_t queued_events = 0;           ///< User events that are still to be gossiped.
+    std::size_t queued_events = 0;           ///< User events that wait, or are still gossiped.
     std::size_t queued_queries = 0;          ///< Queries that are still to be gossiped.
     std::uint64_t coordinate_resets = 0;     ///< How many times our coordinate was reset.
     std::uint64_t malformed_messages = 0;    ///< Dropped: not a Serf message.

@@ -23,6 +23,7 @@ constexpr std::array descriptions{
     Description{"would_deadlock", "a blocking call from a callback might never return"},
     Description{"unknown_node", "no member has that name"},
     Description{"message_too_large", "the message is too large to send this way"},
+    Description{"not_ready", "the node has not joined its seeds yet"},
     Description{"shutting_down", "the node is shutting down"},
     Description{"operation_canceled", "the operation was canceled"},
     Description{"timed_out", "the deadline passed"},
@@ -103,6 +104,7 @@ bool may_have_been_handled(std::error_code error) noexcept {
         case Errc::invalid_argument:
         case Errc::would_deadlock:
         case Errc::message_too_large:
+        case Errc::not_ready:
         case Errc::unknown_node:
         case Errc::limit_exceeded:
         case Errc::unhandled_topic: return false;

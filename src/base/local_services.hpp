@@ -1,9 +1,11 @@
 // LocalService: how the Consul component tells Serf which services this node has, so that Serf can
 // apply the filters of `consul event -service` and `-tag`.
 //
-// Not a public interface. The function is exported only because Serf is a library of its own.
+// Not a public interface. The functions are exported only because Serf is a library of its own.
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -20,5 +22,8 @@ struct LocalService {
 
 // Replaces the services of earlier calls. Any thread may call it. Does not wait for the node.
 MEMBERLIST_API void set_local_services(const Serf& node, std::vector<LocalService> services);
+// Counts the registrations that were made for this node, so that one can tell that it has been
+// replaced.
+MEMBERLIST_API std::atomic<std::uint64_t>& registrations_of(const Serf& node);
 
 }  // namespace memberlist::serf

@@ -1,5 +1,5 @@
-// PendingCalls: holds the completion handlers of the application's leaves and queries until Serf's
-// core has finished them.
+// PendingCalls: remembers which of the application's calls wait for Serf's core. The node keeps
+// their completions (base/layer_calls.hpp), so an id may be that of an operation that is over.
 //
 // Not thread-safe. Only abort() calls or destroys a handler. The other functions hand handlers out,
 // so the owner can call them after releasing its lock.
@@ -12,29 +12,40 @@
 #include <vector>
 
 #include "base/call_back.hpp"
-#include "memberlist/completion.hpp"
+#include "memberlist/operation.hpp"
 #include "serf/core/outputs.hpp"
 
 namespace memberlist::serf {
 
 class PendingCalls {
 public:
-    using ReplyHandler = std::function<void(QueryId, const QueryReply&)>;
+    using ReplyHandler = std::function<void(const QueryReply&)>;
+    using Unasked = std::function<void()>;  // begins a query that has waited for the seeds
 
     // The functions that add a call must not be used after close().
-    void add(LamportTime intent, Completion<>&& done) { intents_[intent] = std::move(done); }
-    void add_own_leave(Completion<>&& done) { own_leaves_.push_back(std::move(done)); }
+    void add(LamportTime intent, OpId operation) { intents_[intent] = operation; }
+    void add_own_leave(OpId operation) { own_leaves_.push_back(operation); }
     void add(QueryId query, ReplyHandler&& on_reply) {
         replies_[query] = std::make_shared<ReplyHandler>(std::move(on_reply));
     }
+    void add_unasked(OpId operation, Unasked&& ask) { unasked_[operation] = std::move(ask); }
 
-    // Removes and returns the completion that waits for `intent`. Returns an empty one if it was
-    // taken before, as happens when the timeout of an intent expires after the intent was sent.
-    Completion<> take(LamportTime intent) {
+    // Removes and returns the operation that waits for `intent`. Returns zero if it was taken
+    // before, as happens when the timeout of an intent expires after the intent was sent.
+    OpId take(LamportTime intent) {
         const auto waiting = intents_.extract(intent);
-        return waiting.empty() ? Completion<>() : std::move(waiting.mapped());
+        return waiting.empty() ? OpId{} : waiting.mapped();
     }
-    std::vector<Completion<>> take_own_leaves() { return std::exchange(own_leaves_, {}); }
+    std::vector<OpId> take_own_leaves() { return std::exchange(own_leaves_, {}); }
+    // These return null if there is no such query.
+    Unasked take_unasked(OpId operation) {
+        const auto waiting = unasked_.extract(operation);
+        return waiting.empty() ? nullptr : std::move(waiting.mapped());
+    }
+    Unasked take_first_unasked() {
+        return unasked_.empty() ? nullptr : take_unasked(unasked_.begin()->first);
+    }
+    std::size_t unasked_count() const { return unasked_.size(); }
     // Returns the handler of the reply's query, or null if the query is over. The query's last
     // reply also removes the handler.
     std::shared_ptr<ReplyHandler> handler_of(const DeliverReply& reply) {
@@ -52,19 +63,17 @@ public:
         return open;
     }
     bool is_closed() const { return is_closed_; }
-    // Ends each leave with `shutting_down`, and each query with its last reply.
+    // Ends each query with its last reply.
     void abort() {
-        for (Completion<>& done : take_own_leaves()) call_back([&] { done(Errc::shutting_down); });
-        for (auto& intent : std::exchange(intents_, {}))
-            call_back([&] { intent.second(Errc::shutting_down); });
         for (auto& query : std::exchange(replies_, {}))
-            call_back(CallbackKind::on_reply, [&] { (*query.second)(query.first, {}); });
+            call_back(CallbackKind::on_reply, [&] { (*query.second)({}); });
     }
 
 private:
-    std::map<LamportTime, Completion<>> intents_;
+    std::map<LamportTime, OpId> intents_;
     std::map<QueryId, std::shared_ptr<ReplyHandler>> replies_;
-    std::vector<Completion<>> own_leaves_;
+    std::vector<OpId> own_leaves_;
+    std::map<OpId, Unasked> unasked_;
     bool is_closed_ = false;
 };
 

@@ -32,12 +32,12 @@ void receive(serf::Core& core, TimePoint now, std::uint8_t choice, BytesView pie
 }
 
 // The node must send only readable messages, and bound its memory.
-void check(serf::Core& core) {
+void check(serf::Core& core, TimePoint now) {
     for (const serf::Output& output : core.take_outputs()) {
         const auto* const sent = std::get_if<serf::SendMessage>(&output);
         if (sent != nullptr) FUZZ_CHECK(!sent->message.empty());
     }
-    for (const Bytes& message : core.broadcasts(2, 1'400))
+    for (const Bytes& message : core.broadcasts(now, 2, 1'400))
         FUZZ_CHECK(!message.empty() && message.size() <= 1'400);
     FUZZ_CHECK(core.context().members.size() <= 2);
     FUZZ_CHECK(core.context().clock.now() <= serf::LamportClock::highest + 1);
@@ -61,7 +61,7 @@ void fuzz_one(BytesView input) {
         receive(core, now, choice, script.take(script.u16()));
         now += std::chrono::milliseconds(100);
         core.on_deadline(now);
-        check(core);
+        check(core, now);
     }
     static_cast<void>(serf::parse_snapshot(core.snapshot(), false));
 }

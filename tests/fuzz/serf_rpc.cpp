@@ -52,7 +52,7 @@ void fuzz_one(BytesView input) {
         check(value, serf::rpc::event_of,
               [](const serf::Event& event) { return serf::rpc::to_value(event, 3); });
         check(value, serf::rpc::reply_of, write);
-        check(value, serf::rpc::key_report_of, write);
+        check(value, serf::rpc::key_answers_of, write);
         check(value, serf::rpc::coordinate_of, write);
     }
 }

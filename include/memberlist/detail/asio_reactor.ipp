@@ -155,6 +155,15 @@ public:
         return std::make_shared<AsioScheduler>(
             io::prefer(executor_, io::execution::outstanding_work.untracked));
     }
+    // A polymorphic executor cannot be asked, but dispatch() runs a function at once only on such a
+    // thread.
+    bool is_running_in_this_thread() const override {
+        const auto has_run_here = std::make_shared<bool>(false);
+        io::dispatch(executor_, [has_run_here, caller = std::this_thread::get_id()] {
+            if (std::this_thread::get_id() == caller) *has_run_here = true;
+        });
+        return *has_run_here;
+    }
 
     void post(Task task) const override { io::post(executor_, std::move(task)); }
     std::shared_ptr<void> track_work() const override {

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <thread>
 
 #include "memberlist/completion.hpp"
 
@@ -103,6 +104,8 @@ public:
     virtual const void* native(AsioKind kind) const = 0;
     // Returns the same executor, in a form that does not count as work of its context.
     virtual std::shared_ptr<const Scheduler> untracked() const = 0;
+    // Whether the calling thread is running work of the executor.
+    virtual bool is_running_in_this_thread() const = 0;
 
     // --- for a StandInExecutor, which lets another Asio use this executor ---
     virtual void post(Task task) const = 0;

@@ -1,16 +1,21 @@
-// Not for applications: the part of Serf's async_ functions that is the same for standalone Asio
-// and Boost.Asio.
+// Not for applications: what Serf's async_ functions need with standalone Asio and Boost.Asio
+// alike.
 #pragma once
 
-#include <cstddef>
+#include <concepts>
 #include <memory>
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "memberlist/executor.hpp"
 #include "serf/event_channel.hpp"
 #include "serf/serf.hpp"
+
+// Only declared, because a program need not have Consul's component.
+namespace memberlist::serf {
+class ConsulRegistration;
+class ConsulWatch;
+struct ConsulInstances;
+}  // namespace memberlist::serf
 
 namespace memberlist::detail {
 
@@ -29,26 +34,6 @@ private:
     std::optional<Executor> executor() const;
 
     std::shared_ptr<ChannelQueue> queue_;
-};
-
-// Each function is a `start` for initiate(). It begins the operation `id` of `list`, which is the
-// Memberlist of `node`, and keeps no copy of `node`.
-struct MEMBERLIST_API SerfCalls {
-    // The arguments of async_query().
-    struct Question {
-        std::string name;
-        Bytes payload;
-        serf::QueryOptions options;
-        std::size_t enough = 0;
-    };
-
-    static void join(Memberlist& list, const serf::Serf& node, std::vector<std::string> seeds,
-                     Duration timeout, Completion<JoinSummary> done, OpId id);
-    static void leave(Memberlist& list, const serf::Serf& node, Duration timeout, Completion<> done, OpId id);
-    static void set_tags(Memberlist& list, const serf::Serf& node, serf::Tags tags, Completion<> done,
-                         OpId id);
-    static void query(Memberlist& list, serf::Serf node, const Question& question,
-                      Completion<serf::QueryReplies> done, OpId id);
 };
 
 }  // namespace memberlist::detail

@@ -41,6 +41,14 @@ struct SaveCollectedKeys {};
 using Task = std::variant<Reap, EndIntent, EndQuery, FlushMembers, FlushUserEvents, ContinueMerge,
                           MeasureQueues, SaveCollectedKeys>;
 
+// How far this node has got with its seeds. Its own events and queries wait while it is `seeking`,
+// just as a Go program waits in Join.
+enum class Contact : std::uint8_t {
+    seeking,  // the first attempt to join the seeds is under way
+    failed,   // each seed has failed, and the node is not ready
+    made,     // the node is ready, or has no seeds
+};
+
 struct Context {
     Context(CoreConfig config_, Rng rng_)
         : config(std::move(config_)), rng(rng_), broadcasts(config, outputs, limits) {}
@@ -50,6 +58,7 @@ struct Context {
     LamportClock clock{config.clock.get()};        // orders join and leave intents
     LamportClock event_clock{config.clock.get()};  // orders user events
     LamportClock query_clock{config.clock.get()};
+    Contact contact = config.has_seeds ? Contact::seeking : Contact::made;
     MemberTable members;
     PreviousMembers previous;
     Outputs outputs;
@@ -66,7 +75,10 @@ struct Context {
     bool is_self(std::string_view name) const { return name == config.name; }
     // Whether anybody else would hear a broadcast.
     bool has_peers() const {
-        return members.count(MemberStatus::alive) + members.count(MemberStatus::leaving) > 1;
+        const std::size_t present = members.count(MemberStatus::alive) + members.count(MemberStatus::leaving);
+        if (present != 1) return present > 1;
+        const MemberRecord* const ours = members.find(config.name);
+        return ours != nullptr && is_gone(*ours);
     }
     void log(LogLevel level, std::string text) {
         if (level >= config.log_level) outputs.push_back(WriteLog{level, std::move(text)});

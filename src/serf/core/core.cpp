@@ -134,6 +134,26 @@ void Core::on_ping_complete(const Node& peer, Duration round_trip, BytesView pay
     context_.sample("serf.coordinate.adjustment-ms", moved.count());
 }
 
+// --- our user events -----------------------------------------------------------------------------
+
+Result<void> Core::send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce) {
+    if (auto added = outbox_.add(name, payload, coalesce); !added) return added;
+    release_events(now);
+    return {};
+}
+
+void Core::release_events(TimePoint now) {
+    outbox_.release(now);
+    leave_.on_events_released(now);
+}
+
+void Core::on_contact(TimePoint now, Contact contact) {
+    if (contact <= context_.contact) return;
+    if (context_.contact == Contact::seeking) context_.outputs.push_back(SeekingOver{});
+    context_.contact = contact;
+    release_events(now);
+}
+
 // --- queries -------------------------------------------------------------------------------------
 
 Result<StartedQuery> Core::ask(TimePoint now, std::string_view name, BytesView payload,
@@ -246,7 +266,7 @@ Stats Core::stats() const {
     stats.event_time = context_.event_clock.now();
     stats.query_time = context_.query_clock.now();
     stats.queued_intents = context_.broadcasts.intents();
-    stats.queued_events = context_.broadcasts.events();
+    stats.queued_events = context_.broadcasts.events() + outbox_.size();
     stats.queued_queries = context_.broadcasts.queries();
     stats.coordinate_resets = coordinates_.resets();
     return stats;
@@ -255,7 +275,7 @@ Stats Core::stats() const {
 void Core::measure_queues() {
     const Broadcasts& queues = context_.broadcasts;
     context_.sample("serf.queue.Intent", static_cast<double>(queues.intents()));
-    context_.sample("serf.queue.Event", static_cast<double>(queues.events()));
+    context_.sample("serf.queue.Event", static_cast<double>(queues.events() + outbox_.size()));
     context_.sample("serf.queue.Query", static_cast<double>(queues.queries()));
 }
 
@@ -300,15 +320,6 @@ Outputs Core::take_outputs() {
         std::rotate(outputs.begin(), outputs.begin() + count, outputs.end());
     }
     return std::exchange(outputs, {});
-}
-
-// A join cancels our leave. The leave has voided the members in the snapshot, so they are written
-// again.
-void Core::begin_join() {
-    MEMBERLIST_ASSERT(!leave_.is_running());
-    if (!membership_.is_leaving()) return;
-    membership_.return_from_leave();
-    if (context_.config.keeps_snapshot) context_.outputs.push_back(AppendSnapshot{snapshot()});
 }
 
 std::string Core::snapshot() const {

@@ -50,11 +50,14 @@ public:
         // as failed.
         if (node.state == NodeState::left) exchange_.begin_early(now);
         membership_.on_gone(now, node);
+        release_events(now);
     }
     void on_suspected(const Node& node, bool is_suspected) { membership_.on_suspected(node, is_suspected); }
     void on_answered(std::string_view name, const SocketAddress& address) {
         membership_.on_answered(name, address);
     }
+    // Reports progress with the seeds; a step back is ignored. The first one causes SeekingOver.
+    void on_contact(TimePoint now, Contact contact);
     void on_name_conflict(TimePoint now, const Node& claimant);
     // `from`: the source of the packet.
     void on_message(TimePoint now, BytesView message, const SocketAddress& from = {});
@@ -67,7 +70,8 @@ public:
     void merge_state(TimePoint now, BytesView state, OldEvents old_events) {
         exchange_.merge(now, state, old_events);
     }
-    std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) {
+    std::vector<Bytes> broadcasts(TimePoint now, std::size_t overhead, std::size_t limit) {
+        release_events(now);
         return context_.broadcasts.take(overhead, limit, context_.members.size());
     }
     bool has_given_up(std::string_view name) const { return membership_.has_given_up(name); }
@@ -79,9 +83,8 @@ public:
     Result<void> set_tags(Tags tags);
     void set_services(std::vector<LocalService> services) { events_.set_services(std::move(services)); }
     void announce_ourselves(TimePoint now) { membership_.announce_ourselves(now); }
-    // Call it before a join, and not while a leave runs. If this node has left, it becomes a member
-    // again.
-    void begin_join();
+    // Reports the past events that were skipped when others joined us, if they come again.
+    void reopen_past_events() { events_.cutoff().reopen(); }
     // The steps of our own leave; the class Leave explains them.
     void leave(TimePoint now, bool is_silent = false) { leave_.start(now, is_silent); }
     void on_intent_sent(TimePoint now, LamportTime intent) { leave_.on_intent_sent(now, intent); }
@@ -91,13 +94,13 @@ public:
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune) {
         return membership_.force_leave(now, node, prune);
     }
-    Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce) {
-        return events_.send(now, name, payload, coalesce);
-    }
+    // See EventOutbox::add().
+    Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
     // Starts a query. The output DeliverReply follows for each reply, and finally with
     // QueryReply::Kind::end.
     Result<StartedQuery> ask(TimePoint now, std::string_view name, BytesView payload,
                              const QueryOptions& options);
+    Duration query_timeout(const QueryOptions& options) const { return own_queries_.timeout_of(options); }
     void cancel(QueryId query) { own_queries_.cancel(query); }
     Result<void> respond(TimePoint now, const Query& query, BytesView payload) {
         return received_queries_.respond(now, query.time, query.id, payload);
@@ -113,7 +116,11 @@ public:
 
     // --- reading the state ---
     bool is_leaving() const { return membership_.is_leaving(); }
-    bool is_leave_running() const { return leave_.is_running(); }
+    bool has_begun_to_leave() const { return leave_.has_begun(); }
+    // Whether a query would go out before we know the cluster. A node that has left seeks no more.
+    bool is_seeking() const { return context_.contact == Contact::seeking && !leave_.is_over(); }
+    std::size_t unsent_events() const { return outbox_.size(); }
+    bool has_gossip() const { return !context_.broadcasts.empty() || (outbox_.size() > 0 && !is_seeking()); }
     const Context& context() const { return context_; }
     const Coordinates& coordinates() const { return coordinates_; }
     const Tags& tags() const { return tags_; }
@@ -133,6 +140,7 @@ private:
     void send_directly(TimePoint now, const OwnQueries::Asked& asked, const std::vector<std::string>& nodes);
     void relay(TimePoint now, BytesView message);
     void perform(TimePoint now, const Task& task);
+    void release_events(TimePoint now);
     void measure_queues();
     LamportTime event_time_to_note() const;
     bool is_clock_unnoted() const;
@@ -144,8 +152,9 @@ private:
     std::size_t tag_bytes_max_ = 512;  // Go's limit, until metadata() receives memberlist's
     EventDelivery delivery_;
     Membership membership_;
-    Leave leave_{context_, membership_};
     UserEvents events_;
+    EventOutbox outbox_{context_, events_};
+    Leave leave_{context_, membership_, outbox_};
     InternalQueries internal_queries_;
     OwnQueries own_queries_;
     ReceivedQueries received_queries_;

@@ -29,17 +29,27 @@ public:
     // the lowest and the highest of their clocks are kept.
     void skip_during_seed_join(TimePoint now, LamportTime peer_clock) {
         if (!overlap_ || now >= overlap_->end) {
-            settled_ = for_history();
+            earlier_joins_ = std::max(earlier_joins_, overlap_ ? overlap_->highest : 0);
             overlap_ = {.end = now + std::chrono::seconds(1), .lowest = peer_clock, .highest = peer_clock};
         }
         overlap_->lowest = std::min(overlap_->lowest, peer_clock);
         overlap_->highest = std::max(overlap_->highest, peer_clock);
     }
 
+    // Takes back what skip_during_seed_join() has skipped.
+    void reopen() {
+        earlier_joins_ = 0;
+        overlap_.reset();
+    }
+
     // The earliest Lamport time that is reported, for gossiped events and for the past events in a
     // push/pull.
-    LamportTime for_gossip() const { return overlap_ ? std::max(settled_, overlap_->lowest) : settled_; }
-    LamportTime for_history() const { return overlap_ ? std::max(settled_, overlap_->highest) : settled_; }
+    LamportTime for_gossip() const {
+        return std::max({settled_, earlier_joins_, overlap_ ? overlap_->lowest : 0});
+    }
+    LamportTime for_history() const {
+        return std::max({settled_, earlier_joins_, overlap_ ? overlap_->highest : 0});
+    }
 
 private:
     struct Overlap {
@@ -49,6 +59,7 @@ private:
     };
 
     LamportTime settled_ = 0;
+    LamportTime earlier_joins_ = 0;  // the highest clock of the joins before `overlap_`
     std::optional<Overlap> overlap_;
 };
 

@@ -18,7 +18,8 @@ constexpr Duration timeout_max = std::chrono::hours(24);
 
 }  // namespace
 
-Duration OwnQueries::default_timeout() const {
+Duration OwnQueries::timeout_of(const QueryOptions& options) const {
+    if (options.timeout > Duration::zero()) return std::min(options.timeout, timeout_max);
     const double members = static_cast<double>(context_.members.present());
     const auto rounds = static_cast<Duration::rep>(std::ceil(std::log10(members + 1)));
     return context_.config.gossip_interval * context_.config.query_timeout_mult * rounds;
@@ -33,8 +34,7 @@ Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, 
     if (options.is_direct && options.nodes.empty())
         return Error{Errc::invalid_argument, "a direct query must name its nodes"};
     const auto wire_id = static_cast<std::uint32_t>(context_.rng.next() >> 33);
-    const Duration timeout =
-        options.timeout > Duration::zero() ? std::min(options.timeout, timeout_max) : default_timeout();
+    const Duration timeout = timeout_of(options);
     Bytes message = encode(wire_id, timeout, name, payload, options);
     if (message.size() > context_.config.query_bytes_max)
         return Error{Errc::message_too_large,  // Go's text, which RPC clients look for

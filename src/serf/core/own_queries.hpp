@@ -36,8 +36,8 @@ public:
     void cancel(QueryId id);
     // Ends the query with the Lamport time `time`, if it is still open.
     void end(LamportTime time);
-    // How long answers are accepted if the options do not say.
-    Duration default_timeout() const;
+    // How long answers are accepted.
+    Duration timeout_of(const QueryOptions& options) const;
 
 private:
     struct Vote {

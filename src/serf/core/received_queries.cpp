@@ -43,7 +43,8 @@ bool ReceivedQueries::has_wanted_tags(TimePoint now, const QueryMessage& message
     const Tags tags = context_.self().member.with_tags().tags;
     std::string question = tag_question(message.filters, tags);
     if (const auto known = verdicts_.find(question); known != verdicts_.end()) return known->second;
-    if (!matching_.take(now, matching_time(message.filters, tags))) {
+    const std::size_t time = matching_time(message.filters, tags);
+    if (time > CoreLimits::matching_time_per_query || !matching_.take(now, time)) {
         context_.drop(Limit::matching_time, message.name);
         return false;
     }
@@ -126,14 +127,14 @@ void ReceivedQueries::on_keys_saved(TimePoint now, const SaveKeys& change, const
         send(now, query, encode_response(key.first, key.second, 0, answer));
 }
 
-// Keeps a query until the application answers it. If too many queries are open, drops the one with
-// the latest deadline, because an attacker who wants to fill our memory chooses long timeouts.
+// Keeps a query until the application answers it. If too many queries are open, drops the oldest,
+// which the application is least likely to answer.
 void ReceivedQueries::keep(TimePoint now, const QueryMessage& message, Open query) {
     MEMBERLIST_ASSERT(deadlines_.size() <= open_.size() && open_.size() <= CoreLimits::open_queries);
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) close(deadlines_.begin()->second);
     if (open_.size() >= CoreLimits::open_queries) {
         context_.drop(Limit::open_queries);
-        close(deadlines_.rbegin()->second);
+        close(open_.begin()->first);
     }
     const Key key(message.time, message.id);
     const TimePoint deadline = query.deadline;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "memberlist/result.hpp"
+#include "serf/core/filters.hpp"
 #include "serf/core/history.hpp"
 #include "serf/core/internal_queries.hpp"
 #include "serf/core/matcher.hpp"
@@ -77,7 +78,7 @@ private:
     std::map<std::string, bool> verdicts_;
     RateLimit answers_{CoreLimits::answers_per_second};
     RateLimit key_saves_{CoreLimits::key_saves_per_second};
-    RateLimit matching_{CoreLimits::matching_time_per_second};
+    MatchingBudget matching_;
     LamportTime first_time_ = 0;
     LamportTime last_time_ = 0;
 };

@@ -3,36 +3,10 @@
 #include <algorithm>
 #include <bit>
 
-#include "base/advice.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/filters.hpp"
 
 namespace memberlist::serf {
-
-namespace {
-
-// The error has Go Serf's wording, because clients of Serf's RPC look for that text.
-Error too_large(const char* event, std::size_t bytes_max, const char* when) {
-    return {Errc::message_too_large, std::string(event) + ' ' + user_event_size_exceeded + ' ' +
-                                         std::to_string(bytes_max) + " bytes " + when + " encoding"};
-}
-
-}  // namespace
-
-Result<void> UserEvents::send(TimePoint now, std::string_view name, BytesView payload, bool coalesce) {
-    const std::size_t bytes_max = context_.config.user_event_bytes_max;
-    if (name.size() + payload.size() > bytes_max) return too_large("user event", bytes_max, "before");
-    const UserEventMessage event{.time = context_.event_clock.now(),
-                                 .name = name,
-                                 .payload = payload.empty() ? NilableBytes() : NilableBytes(payload),
-                                 .coalesce = coalesce};
-    const Bytes message = encode_message(MessageType::user_event, event);
-    if (message.size() > bytes_max) return too_large("encoded user event", bytes_max, "after");
-    context_.event_clock.tick();
-    on_event(now, event);
-    context_.broadcasts.queue_event(message);
-    return {};
-}
 
 bool UserEvents::receive(TimePoint now, const UserEventMessage& message, LamportTime first_time) {
     if (!context_.event_clock.witness(message.time)) {
@@ -74,8 +48,7 @@ bool UserEvents::is_for_us(TimePoint now, const UserEventMessage& message) {
     bool was_refused = false;
     const auto matches = [&](std::string_view filter, std::string_view text) {
         if (was_refused) return false;
-        // The first search of a second is always tried. The matcher bounds its cost.
-        if (!matching_.take(now, std::min(search_time(filter, text), CoreLimits::matching_time_per_second))) {
+        if (!matching_.take(now, search_time(filter, text))) {
             was_refused = true;
             context_.drop(Limit::matching_time, message.name);
             return false;

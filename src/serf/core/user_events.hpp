@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/local_services.hpp"
-#include "memberlist/result.hpp"
 #include "serf/core/event_cutoff.hpp"
 #include "serf/core/event_delivery.hpp"
+#include "serf/core/filters.hpp"
 #include "serf/core/history.hpp"
 #include "serf/core/matcher.hpp"
 #include "serf/core/messages.hpp"
@@ -30,10 +30,7 @@ public:
     UserEvents(Context& context, EventDelivery& delivery, Matcher& matcher)
         : context_(context), delivery_(delivery), matcher_(matcher), hash_(context.config.hash_key) {}
 
-    // Gossips an event, and handles it on this node too. After the error `message_too_large`,
-    // nothing was sent.
-    Result<void> send(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
-    // Handles a gossiped event. Returns whether to gossip it on to other members.
+    // Handles a gossiped event, or one of ours. Returns whether to gossip it on to other members.
     bool on_event(TimePoint now, const UserEventMessage& message) {
         return receive(now, message, cutoff_.for_gossip());
     }
@@ -59,7 +56,7 @@ private:
     EventDelivery& delivery_;
     Matcher& matcher_;
     std::vector<LocalService> services_;
-    RateLimit matching_{CoreLimits::matching_time_per_second};
+    MatchingBudget matching_;
     const KeyedHash hash_;
     History<Past> history_;
     EventCutoff cutoff_;

@@ -15,6 +15,10 @@
 #include "serf/rpc/codec.hpp"
 #include "serf/rpc/socket.hpp"
 
+namespace memberlist::serf {
+class RpcClient;
+}
+
 namespace memberlist::serf::rpc {
 
 class ClientConnection {
@@ -23,6 +27,7 @@ public:
     // - `invalid_argument`, `resolve_failed`: the address is malformed or cannot be resolved.
     // - `no_response`: nobody accepts the connection.
     static Result<std::unique_ptr<ClientConnection>> open(const std::string& address);
+    static ClientConnection& of(RpcClient& client);
 
     struct Reply {
         std::string error;  ///< The agent's error text; empty on success.

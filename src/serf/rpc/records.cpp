@@ -138,15 +138,19 @@ QueryReply reply_of(const Value& record) {
 
 // --- keys and coordinates ------------------------------------------------------------------------
 
-Value to_value(const KeyReport& report) {
-    return {{"Keys", report.keys.empty() ? Value() : Value(report.keys)},
-            {"Messages", report.messages.empty() ? Value::object() : Value(report.messages)},
-            {"NumErr", report.failures},
-            {"NumNodes", report.members},
-            {"NumResp", report.answers}};
+// Go's agent has no field "Silent", and its client ignores it.
+Value to_value(const KeyAnswers& answers) {
+    const KeyReport& report = answers.report;
+    Value body{{"Keys", report.keys.empty() ? Value() : Value(report.keys)},
+               {"Messages", report.messages.empty() ? Value::object() : Value(report.messages)},
+               {"NumErr", report.failures},
+               {"NumNodes", report.members},
+               {"NumResp", report.answers}};
+    if (!answers.silent.empty()) body["Silent"] = answers.silent;
+    return body;
 }
 
-KeyReport key_report_of(const Value& body) {
+KeyAnswers key_answers_of(const Value& body) {
     KeyReport report{.members = number_of<std::size_t>(body, "NumNodes"),
                      .answers = number_of<std::size_t>(body, "NumResp"),
                      .failures = number_of<std::size_t>(body, "NumErr"),
@@ -156,7 +160,7 @@ KeyReport key_report_of(const Value& body) {
                      .primary = {}};
     if (const auto keys = body.find("Keys"); keys != body.end() && !keys->is_null())
         report.keys = keys->get<std::map<std::string, std::size_t>>();
-    return report;
+    return {std::move(report), texts_of(body, "Silent")};
 }
 
 Value to_value(const std::optional<Coordinate>& coordinate) {

@@ -6,7 +6,7 @@
 
 #include "serf/coordinate.hpp"
 #include "serf/event.hpp"
-#include "serf/keys.hpp"
+#include "serf/key_answers.hpp"
 #include "serf/query.hpp"
 #include "serf/rpc/codec.hpp"
 
@@ -20,7 +20,7 @@ Value to_value(const std::vector<Member>& members, AddressForm form = AddressFor
 // have. If the event is a query, `query_id` is the id with which the client may answer it.
 Value to_value(const Event& event, std::uint64_t query_id, AddressForm form = AddressForm::announced);
 Value to_value(const QueryReply& reply);
-Value to_value(const KeyReport& report);
+Value to_value(const KeyAnswers& answers);
 Value to_value(const std::optional<Coordinate>& coordinate);
 
 // --- for the client. Each throws nlohmann::json::exception if a field has an unexpected type ---
@@ -28,7 +28,7 @@ std::vector<Member> members_of(const Value& body);
 // A query's `id` is the one to pass to RpcClient::respond().
 Event event_of(const Value& record);
 QueryReply reply_of(const Value& record);
-KeyReport key_report_of(const Value& body);
+KeyAnswers key_answers_of(const Value& body);
 std::optional<Coordinate> coordinate_of(const Value& body);
 
 }  // namespace memberlist::serf::rpc

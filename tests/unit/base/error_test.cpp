@@ -23,6 +23,7 @@ TEST_CASE("every code has the name of its enumerator", "[base][error]") {
     CHECK_NAME(would_deadlock);
     CHECK_NAME(unknown_node);
     CHECK_NAME(message_too_large);
+    CHECK_NAME(not_ready);
     CHECK_NAME(shutting_down);
     CHECK_NAME(operation_canceled);
     CHECK_NAME(timed_out);

@@ -1,6 +1,7 @@
 // A Serf node or its context ends while the node's channel and async_ functions wait.
 #include <asio/use_future.hpp>
 #include <future>
+#include <thread>
 
 #include "serf/asio.hpp"
 #include "serf/core/config.hpp"
@@ -76,6 +77,46 @@ TEST_CASE("no pending operation keeps a Serf node running, and each ends once") 
     // Without a peer, new tags need no gossip.
     CHECK(std::ranges::count(stuck.outcomes(), make_error_code(Errc::shutting_down)) >= 5);
     CHECK(stuck.are_handlers_destroyed());
+}
+
+TEST_CASE("a cancellation, a shutdown and a completion that race call each completion once") {
+    constexpr std::size_t calls = 5;
+    for (int race = 0; race < 600; ++race) {
+        serf::Config config = serf_config("a");
+        config.leave_propagate_delay = 0s;
+        config.on_event = [](serf::Serf& self, const serf::Event& event) {
+            if (const auto* query = std::get_if<serf::Query>(&event)) std::ignore = self.respond(*query, {});
+        };
+        serf::Serf node = serf::Serf::create(config).value();
+        Memberlist list = node.memberlist();
+        std::array<OpId, calls> ids{};
+        std::ranges::generate(ids, [&] { return list.reserve(); });
+        std::array<std::atomic<int>, calls> ends{};
+        const auto done = [&](std::size_t call) {
+            return [&ends, call](std::error_code, const auto&...) { ++ends[call]; };
+        };
+        // Each race lets the node take a different number of steps first.
+        const auto after = [&](int steps) {
+            for (int i = 0; i < steps; ++i)
+                std::ignore = list.block_on([&](Completion<> step) { list.defer(std::move(step)); });
+        };
+        {
+            const std::jthread canceler([&] {
+                after(race % 10);
+                for (const OpId id : ids) list.cancel(id);
+            });
+            const std::jthread stopper([&] {
+                after(race / 10 % 15);
+                node.shutdown();
+            });
+            node.start_query("load", {}, {.enough = 1}, done(0), ids[0]);
+            node.start_remove_failed_node("b", false, done(1), ids[1]);
+            node.start_set_tags({{"role", "web"}}, done(2), ids[2]);
+            node.start_join({}, no_timeout, done(3), serf::Replay::missed, ids[3]);
+            node.start_leave(1h, done(4), ids[4]);
+        }
+        for (const std::atomic<int>& count : ends) REQUIRE(count == 1);
+    }
 }
 
 TEST_CASE("each operation of a Serf node that has stopped ends with shutting_down") {

@@ -400,18 +400,53 @@ TEST_CASE("a node reads its socket to the end between two calls of a slow handle
     CHECK(received_at_call[1] == burst);
 }
 
-TEST_CASE("the log names Serf's on_event when a burst of quick calls holds up the node") {
-    Pair pair;
-    serf::Config config = serf::Config::lan();
-    config.node = pair.slow_config();
-    config.on_event = [&](const serf::Event& event) {
-        if (std::holds_alternative<serf::UserEvent>(event)) pair.take(50ms);
-    };
-    serf::Serf node = pair.server.create(config);
-    for (int i = 0; i < 11; ++i) REQUIRE(node.user_event("job", as_bytes(std::to_string(i)), false));
-    pair.server.poll();
-    REQUIRE(pair.warnings.size() == 1);
-    CHECK(pair.warnings[0].starts_with("callbacks have held up this node for 550 ms, mostly on_event;"));
+// A Serf node whose on_event takes `work` for each of 30 user events.
+struct SlowSerf : Pair {
+    explicit SlowSerf(Duration time) {
+        serf::Config config = serf::Config::lan();
+        config.node = slow_config();
+        config.on_event = [this, time](const serf::Event& event) {
+            const auto* const user = std::get_if<serf::UserEvent>(&event);
+            if (user == nullptr) return;
+            seen.push_back(user->name);
+            take(time);
+        };
+        node = server.create(config);
+        for (int i = 0; i < 30; ++i) {
+            sent.push_back(std::to_string(i));
+            REQUIRE(node->user_event(sent.back()));
+        }
+    }
+
+    std::optional<serf::Serf> node;
+    Texts sent;
+};
+
+TEST_CASE("Serf's events wait for a slow on_event, in order, and the node works meanwhile") {
+    SlowSerf slow(50ms);
+    slow.run_until_seen(1);
+    std::size_t seen_at_task = 0;
+    Memberlist(slow.node->memberlist()).defer([&](std::error_code) { seen_at_task = slow.seen.size(); });
+    slow.server.poll();
+    CHECK(seen_at_task < 5);
+    CHECK(slow.seen == slow.sent);
+    CHECK(slow.warnings.empty());
+}
+
+TEST_CASE("a shutdown reports Serf's events that wait") {
+    SlowSerf slow(50ms);
+    slow.run_until_seen(2);
+    slow.node->shutdown();
+    slow.server.poll();
+    CHECK(slow.seen == slow.sent);
+    CHECK(slow.warnings.empty());
+}
+
+TEST_CASE("the log names Serf's on_event when a single call holds up the node") {
+    SlowSerf slow(550ms);
+    slow.server.poll();
+    REQUIRE_FALSE(slow.warnings.empty());
+    CHECK(slow.warnings[0].starts_with("callbacks have held up this node for 550 ms, mostly on_event;"));
 }
 
 TEST_CASE("a node that has stopped says nothing of the slow callbacks of its shutdown") {

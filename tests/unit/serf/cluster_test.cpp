@@ -247,7 +247,7 @@ TEST_CASE("a new member hears of earlier events only if it asks for them") {
     // The application joins, and says each time what it wants.
     TestNode curious_later = newcomer("curious-later", {"nobody"}, false);
     TestNode busy_later = newcomer("busy-later", {}, true);
-    REQUIRE(curious_later.serf.join({"n0"}, memberlist::no_timeout, true));
+    REQUIRE(curious_later.serf.join({"n0"}, memberlist::no_timeout, Replay::all));
     REQUIRE(busy_later.serf.join({"n0"}));
     network.run_for(60s);
     for (const TestNode& node : {curious, curious_later}) CHECK(node.notes->events == Names{"deploy v1"});
@@ -380,8 +380,9 @@ TEST_CASE("the cluster's keys are changed through one member") {
     CHECK(nodes[1].serf.install_key(second)->is_complete());
     CHECK(nodes[1].serf.use_key(second)->is_complete());
     const auto refused = nodes[1].serf.remove_key(second);
-    CHECK(refused->failures == 3);
-    CHECK(refused->messages.at("n2") == "removing the primary key is not allowed");
+    CHECK(refused.error().detail ==
+          "remove-key is incomplete: 0 of 3 members reported success; refused by n0, n1, n2: "
+          "removing the primary key is not allowed");
     CHECK(nodes[1].serf.remove_key(first)->is_complete());
     const auto keys = nodes[0].serf.list_keys();
     CHECK(keys->keys == std::map<std::string, std::size_t>{{"AgICAgICAgICAgICAgICAg==", 3}});
@@ -480,11 +481,13 @@ TEST_CASE("a blocking call from a callback says what to use instead") {
           "another thread");
 }
 
-TEST_CASE("a node that left can join again, and then refutes that it left") {
+TEST_CASE("a node that left can return as a new one, and then refutes that it left") {
     Network network;
     auto nodes = cluster(network, 3);
     REQUIRE(nodes[2].serf.leave());
     CHECK(status_of(nodes[0], "n2") == MemberStatus::left);
+    nodes[2].serf.shutdown();
+    nodes[2] = create(network, named("n2"));
     REQUIRE(nodes[2].serf.join({"n0"}));
     REQUIRE(nodes[0].serf.remove_failed_node("n2"));
     network.run_for(1min);
@@ -508,10 +511,9 @@ TEST_CASE("keys that another member has changed are saved, without a lock") {
     TestNode b = create(network, config);
     REQUIRE(b.serf.join({"a"}));
     const auto report = b.serf.install_key(Bytes(16, 2));
-    REQUIRE(report);
+    REQUIRE_FALSE(report);
     CHECK(saved == std::vector<Bytes>{Bytes(16, 1), Bytes(16, 2)});
-    CHECK(report->failures == 1);
-    CHECK(report->messages.count("a") == 1);
+    CHECK_THAT(report.error().detail, Catch::Contains("1 of 2 members reported success; refused by a: "));
 }
 
 TEST_CASE("names and tags that are not UTF-8 are kept as they are") {

@@ -240,11 +240,11 @@ TEST_CASE("a flood of node filters takes a Consul client a bounded time, and the
     Network network;
     TestNode us = create(network, consul_client("us", '1'));
     const Bytes payload = consul_envelope({{"nf", "us"}});
-    for (int i = 0; i < 200; ++i) REQUIRE(us.serf.user_event("consul:event:deploy", payload, false));
+    for (int i = 0; i < 2'000; ++i) REQUIRE(us.serf.user_event("consul:event:deploy", payload, false));
     network.run_for(1s);
-    CHECK(us.notes->events.size() >= 100);
+    CHECK(us.notes->events.size() >= 500);
     CHECK(us.serf.stats().excess_messages > 0);
-    CHECK(us.notes->events.size() + us.serf.stats().excess_messages == 200);
+    CHECK(us.notes->events.size() + us.serf.stats().excess_messages == 2'000);
 }
 
 TEST_CASE("a direct query reaches its nodes, and no other member") {

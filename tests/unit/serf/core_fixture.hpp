@@ -57,7 +57,7 @@ struct Fixture {
         const MemberRecord* const record = core->context().members.find(name);
         return record == nullptr ? MemberStatus::none : record->member.status;
     }
-    std::size_t gossip() { return core->broadcasts(2, 1'400).size(); }
+    std::size_t gossip() { return core->broadcasts(now, 2, 1'400).size(); }
     void pass(Duration time) {
         const TimePoint end = now + time;
         while (core->next_deadline() && *core->next_deadline() <= end) {

@@ -61,7 +61,7 @@ TEST_CASE("we refute that we left, with a later time, until we leave") {
     f.join("a");
     f.leave_intent(100, "us");
     CHECK(f.status("us") == MemberStatus::alive);
-    const auto gossip = f.core->broadcasts(2, 1'400);
+    const auto gossip = f.core->broadcasts(f.now, 2, 1'400);
     REQUIRE(gossip.size() == 1);
     const auto refutation = decode_body<JoinIntent>(BytesView(gossip.front()).subspan(1));
     CHECK(refutation->time == 101);
@@ -75,7 +75,7 @@ TEST_CASE("an intent is passed on once, as the bytes that arrived") {
         memberlist::test::from_hex("0183a44e6f6465a161a54c54696d6509a358595a01");  // a field XYZ
     f.core->on_message(f.now, odd);
     f.core->on_message(f.now, odd);
-    CHECK(f.core->broadcasts(2, 1'400) == std::vector<Bytes>{odd});
+    CHECK(f.core->broadcasts(f.now, 2, 1'400) == std::vector<Bytes>{odd});
     CHECK(f.core->context().broadcasts.intents() == 1);
 }
 

@@ -38,7 +38,7 @@ TEST_CASE("a channel has every event from the node's start, with replayed ones")
 
     EventChannel events;
     Serf node = create_in(network, with_channel("a", events)).value();
-    REQUIRE(node.join({"n0"}, no_timeout, true));
+    REQUIRE(node.join({"n0"}, no_timeout, Replay::all));
     network.run_for(1s);
     REQUIRE(nodes[0].serf.user_event("after"));
     network.run_for(1s);
@@ -141,7 +141,7 @@ TEST_CASE("a channel ends with its queued events, even those that were still bei
         Config config = with_channel("a", events);
         config.coalesce_period = config.quiescent_period = 1min;
         Serf node = create_in(network, config).value();
-        REQUIRE(node.user_event("last"));
+        REQUIRE(node.user_event("last", {}, true));
         network.run_for(1s);
         CHECK(events.next().error().code == Errc::would_deadlock);
     }

@@ -89,7 +89,7 @@ TEST_CASE("queries and events are passed on newest first, because Go reads a pac
     const std::vector packet{query_at(9), query_at(8), event_at(3, "e"), event_at(2, "e"),
                              event_at(1, "longer")};
     for (const Bytes& message : packet) f.core->on_message(f.now, message);
-    CHECK(f.core->broadcasts(2, 1'400) == packet);
+    CHECK(f.core->broadcasts(f.now, 2, 1'400) == packet);
 }
 
 TEST_CASE("coalescing keeps a join that an update follows, and invents none") {
@@ -164,7 +164,7 @@ TEST_CASE("a shutdown reports the events that are being coalesced") {
     Config config = named("us");
     config.coalesce_period = 3s;
     TestNode node = create(network, std::move(config));
-    REQUIRE(node.serf.user_event("deploy", as_bytes("v1")));
+    REQUIRE(node.serf.user_event("deploy", as_bytes("v1"), true));
     network.run_for(100ms);
     REQUIRE(node.notes->events.empty());
     node.serf.shutdown();

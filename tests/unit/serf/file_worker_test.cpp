@@ -180,7 +180,8 @@ TEST_CASE("a node answers while its keyring file stalls, and stops only when its
     Memberlist list = node.memberlist();
     is_disk_stalled = true;
 
-    for (const Bytes& key : {Bytes(16, 2), Bytes(16, 3)}) CHECK(node.install_key(key).value().answers == 0);
+    for (const Bytes& key : {Bytes(16, 2), Bytes(16, 3)})
+        CHECK(node.install_key(key).error().code == Errc::no_response);
     CHECK(test::eventually([&] { return has_warned.load(); }));
     for (int i = 0; i < 3; ++i) {
         REQUIRE(node.user_event("deploy", {}));

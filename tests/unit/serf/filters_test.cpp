@@ -45,13 +45,13 @@ std::vector<std::string> costly_expressions() {
             "(?i)(?:" + repeated("^*", 500) + ")*x$", "(?i)" + repeated("k", 1'000)};
 }
 
-// Returns how many filters with this expression the limits let through in a second.
+// Returns how many filters with this expression the limits let through in a query.
 std::size_t filters_allowed(const std::string& expression) {
     const Tags tags{{"role", "web"}};
     const Bytes filter = by_role(expression);
     ByteStrings filters;
     do filters.items.emplace_back(filter);
-    while (matching_time(filters, tags) <= CoreLimits::matching_time_per_second);
+    while (matching_time(filters, tags) <= CoreLimits::matching_time_per_query);
     return filters.items.size() - 1;
 }
 
@@ -70,18 +70,28 @@ TEST_CASE("filters that are empty, unknown or malformed let nobody pass, but the
     CHECK(f.core->context().broadcasts.queries() == 8);
 }
 
-TEST_CASE("cheap regular expressions are tried about a hundred times per second") {
+TEST_CASE("new regular expressions get 20 ms at once, and a tenth of the time") {
     Fixture f;
-    std::size_t asked = 0;
-    const auto by_tag = [](int number) {
-        return encode_tag_filter({.tag = std::to_string(number), .expression = ""});
+    int number = 0;
+    const auto asked_of = [&](int queries) {
+        int asked = 0;
+        for (int i = 0; i < queries; ++i)
+            asked += is_asked(f, {encode_tag_filter({.tag = std::to_string(++number), .expression = ""})});
+        return asked;
     };
-    for (int i = 0; i < 300; ++i) asked += is_asked(f, {by_tag(i)}) ? 1U : 0U;
-    CHECK(asked > 100);
-    CHECK(asked < 200);
-    CHECK(f.core->context().counters.excess_messages == 300 - asked);
-    f.pass(1s);
-    CHECK(is_asked(f, {by_role("")}));
+    const auto each = static_cast<int>(search_time("", ""));
+    CHECK(asked_of(1'000) == 20'000 / each);
+    CHECK(f.core->context().counters.excess_messages == static_cast<std::size_t>(1'000 - 20'000 / each));
+    f.pass(30ms);
+    CHECK(asked_of(1'000) == 3'000 / each);
+}
+
+TEST_CASE("a search that is too long for the budget runs once a second") {
+    MatchingBudget budget;
+    const TimePoint start{1h};
+    CHECK(budget.take(start, 300'000));
+    CHECK_FALSE(budget.take(start + 999ms, 300'000));
+    CHECK(budget.take(start + 1s, 300'000));
 }
 
 TEST_CASE("queries for nodes with other names use up no time for regular expressions") {
@@ -133,7 +143,7 @@ TEST_CASE("queries whose regular expressions would take RE2 long are refused") {
     CHECK_FALSE(refuses("^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$", 1));
 }
 
-TEST_CASE("a costly regular expression is tried, but only a few times per second") {
+TEST_CASE("a costly regular expression is tried, but only a few times per query") {
     for (const std::string& expression : costly_expressions()) {
         INFO(expression);
         CHECK(filters_allowed(expression) > 0);

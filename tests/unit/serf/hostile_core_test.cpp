@@ -165,7 +165,7 @@ TEST_CASE("replies to our queries come from members only, and take bounded memor
     Fixture f;
     for (int i = 0; i < 600; ++i) f.join("m" + std::to_string(i));
     REQUIRE(f.core->ask(f.now, "load", {}, {}));
-    Bytes gossip = f.core->broadcasts(2, 1'400).at(0);
+    Bytes gossip = f.core->broadcasts(f.now, 2, 1'400).at(0);
     auto question = decode_body<QueryMessage>(BytesView(gossip).subspan(1)).value();
     const Bytes payload(64'000);
     std::size_t bytes = 0;
@@ -187,7 +187,7 @@ TEST_CASE("replies to our queries come from members only, and take bounded memor
     // When the query is over, the memory is free for the next.
     f.pass(1min);
     REQUIRE(f.core->ask(f.now, "load", {}, {}));
-    gossip = f.core->broadcasts(2, 1'400).at(0);
+    gossip = f.core->broadcasts(f.now, 2, 1'400).at(0);
     question = decode_body<QueryMessage>(BytesView(gossip).subspan(1)).value();
     bytes = 0;
     reply("m1");

@@ -108,13 +108,13 @@ TEST_CASE_METHOD(Host, "a change of keys goes to the file and to save_keys, and 
     CHECK(node.install_key(key(2)).value().failures == 0);
 
     outcome = Errc::limit_exceeded;
-    CHECK(node.install_key(key(3)).value().failures == 1);
+    CHECK(node.install_key(key(3)).error().code == Errc::remote_error);
     CHECK_THAT(folder.read("keys"), Contains("AwMDAwMD"));
 
     outcome = {};
     fs::remove(config.keyring_file);
     fs::create_directory(config.keyring_file);
-    CHECK(node.install_key(key(4)).value().failures == 1);
+    CHECK(node.install_key(key(4)).error().code == Errc::remote_error);
     CHECK(saved == Keys{key(1), key(2), key(3), key(4)});
     CHECK(unsaved == 2);
 }

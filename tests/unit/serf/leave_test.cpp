@@ -25,42 +25,61 @@ TEST_CASE("a Serf node that has left announces no second leave") {
     CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
 }
 
-TEST_CASE("a Serf node that has returned can leave again") {
+TEST_CASE("a Serf node that has left does not return") {
     Network network;
     auto nodes = cluster(network, 3);
+    nodes[1].notes->members.clear();
     REQUIRE(nodes[0].serf.leave());
-    SECTION("it has joined") { REQUIRE(nodes[0].serf.join({"n1"})); }
-    SECTION("only its memberlist has joined") {
-        REQUIRE(Memberlist(nodes[0].serf.memberlist()).join({"n1"}));
-    }
-    network.run_for(5s);
-    REQUIRE(status_of(nodes[1], "n0") != MemberStatus::left);
+    CHECK(nodes[0].serf.join({"n1"}).error().code == Errc::shutting_down);
+    const TimePoint before = network.now();
     CHECK(nodes[0].serf.leave());
-    CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
-}
-
-TEST_CASE("a Serf node can leave again while its return has only begun") {
-    Network network;
-    auto nodes = cluster(network, 3);
-    REQUIRE(nodes[0].serf.leave());
-    const auto ignore = [](std::error_code, const JoinSummary&) {};
-    SECTION("it joins") { nodes[0].serf.start_join({"n1"}, no_timeout, ignore); }
-    SECTION("only its memberlist joins") {
-        Memberlist(nodes[0].serf.memberlist()).start_join({"n1"}, no_timeout, ignore);
-    }
-    CHECK(nodes[0].serf.leave());
+    CHECK(network.now() == before);
+    nodes[0].serf.shutdown();
     network.run_for(1min);
-    CHECK(status_of(nodes[0], "n0") != MemberStatus::alive);
-    CHECK(status_of(nodes[1], "n0") != MemberStatus::alive);
+    CHECK(nodes[1].notes->members == std::vector<std::string>{"member-leave n0"});
 }
 
-TEST_CASE("a Serf node whose memberlist has left still announces its leave") {
+TEST_CASE("nobody joins or leaves through the memberlist of a Serf node") {
     Network network;
-    auto nodes = cluster(network, 3);
-    REQUIRE(Memberlist(nodes[0].serf.memberlist()).leave());
-    REQUIRE(status_of(nodes[1], "n0") == MemberStatus::failed);
-    CHECK(nodes[0].serf.leave());
-    CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
+    auto nodes = cluster(network, 2);
+    const TestNode other = create(network, named("other"));
+    Memberlist list = nodes[0].serf.memberlist();
+    CHECK(list.join({"other"}).error().code == Errc::invalid_argument);
+    CHECK(list.rejoin().error().code == Errc::invalid_argument);
+    CHECK(list.leave().error().code == Errc::invalid_argument);
+    int refused = 0;
+    const auto count = [&](std::error_code error, const auto&...) {
+        refused += error == Errc::invalid_argument;
+    };
+    list.start_join({"other"}, no_timeout, count);
+    list.start_rejoin(no_timeout, count);
+    list.start_leave(no_timeout, count);
+    network.run_for(1min);
+    CHECK(refused == 3);
+    CHECK(status_of(nodes[1], "n0") == MemberStatus::alive);
+    CHECK(status_of(nodes[0], "other") == MemberStatus::none);
+}
+
+TEST_CASE("a leave during the join of a return is not reported as a failure") {
+    int failures = 0;
+    for (int run = 0; run < 10; ++run) {
+        Network network(static_cast<std::uint64_t>(run) + 1);
+        network.set_quality({.delay = 30ms, .jitter = 10ms});
+        auto nodes = cluster(network, 6);
+        Config config = named("n5");
+        config.node.advertise = nodes.back().serf.local_member().address;
+        config.node.seeds = {"n0"};
+        nodes.pop_back();
+        network.run_for(12s);
+        TestNode again = create(network, config);
+        network.run_for(150ms + run * 30ms);
+        REQUIRE(again.serf.leave());
+        again.serf.shutdown();
+        network.run_for(5s);
+        failures += std::ranges::any_of(
+            nodes, [](const TestNode& node) { return status_of(node, "n5") == MemberStatus::failed; });
+    }
+    CHECK(failures <= 2);
 }
 
 TEST_CASE("a Serf node refuses every join while it leaves, and the others see only the leave") {

@@ -66,12 +66,6 @@ TEST_CASE("a member that left is struck from the snapshot, and cannot fail after
     CHECK(f.status("a") == MemberStatus::left);
 }
 
-TEST_CASE("a join that follows no leave does not write the snapshot anew") {
-    Fixture f(with_snapshot());
-    f.core->begin_join();
-    CHECK(take<AppendSnapshot>(f).empty());
-}
-
 TEST_CASE("of too many failed members that never answered, those that failed first are forgotten") {
     constexpr std::size_t room = 16;
     const auto name = [](std::size_t i) {
@@ -115,8 +109,7 @@ TEST_CASE("a warning about names that stay too long is repeated once a minute") 
     CHECK(take<WriteLog>(f).size() == 3);  // at once, after 15 s, and after 75 s
 }
 
-TEST_CASE(
-    "a leave is sent to each member before and after its gossip, and only in a cluster of fewer than ten") {
+TEST_CASE("a leave is sent to each member after its gossip, and only in a cluster of fewer than ten") {
     const int members = GENERATE(9, 10);
     const std::size_t told = members == 9 ? 8U : 0U;
     Fixture f;
@@ -132,7 +125,7 @@ TEST_CASE(
             CHECK(decode_body<LeaveIntent>(BytesView(copy.message).subspan(1))->time == intent);
     };
     f.core->leave(f.now);
-    check_copies();
+    CHECK(f.sent().empty());
     CHECK(f.core->stats().queued_intents == 1);
     f.core->on_intent_sent(f.now, intent);
     check_copies();
@@ -158,7 +151,7 @@ TEST_CASE("a silent leave is sent to nobody") {
     CHECK(f.sent().empty());
 }
 
-TEST_CASE("after a finished leave, only a join makes the next leave send an intent") {
+TEST_CASE("after a finished leave, another one ends at once, and sends nothing") {
     Fixture f;
     f.join("a");
     f.core->leave(f.now);
@@ -171,12 +164,12 @@ TEST_CASE("after a finished leave, only a join makes the next leave send an inte
     f.pass(10s);
     REQUIRE(take<LeaveOver>(f).size() == 1);
 
-    const bool joins = GENERATE(false, true);
-    if (joins) f.core->begin_join();
     const LamportTime time = f.core->stats().member_time;
     f.core->leave(f.now);
-    CHECK(f.core->stats().member_time == (joins ? time + 1 : time));
-    CHECK(take<LeaveNode>(f).size() == (joins ? 0U : 1U));
+    CHECK(f.core->stats().member_time == time);
+    const Outputs outputs = f.core->take_outputs();
+    REQUIRE(outputs.size() == 1);
+    CHECK(std::holds_alternative<LeaveOver>(outputs.front()));
 }
 
 TEST_CASE("a leave sends one intent, and goes on only when that one has been sent") {

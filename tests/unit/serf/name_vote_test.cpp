@@ -18,7 +18,7 @@ QueryMessage claim_our_name(Fixture& f, Bytes& gossip) {
     Node claimant = Fixture::node("us");
     claimant.address = other_home;
     f.core->on_name_conflict(f.now, claimant);
-    gossip = f.core->broadcasts(2, 1'400).at(0);
+    gossip = f.core->broadcasts(f.now, 2, 1'400).at(0);
     return decode_body<QueryMessage>(BytesView(gossip).subspan(1)).value();
 }
 

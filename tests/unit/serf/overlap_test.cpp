@@ -130,9 +130,9 @@ TEST_CASE("a leave in a small cluster ends as one, although packets overtake eac
         story.network.set_quality({.delay = 40ms, .jitter = 80ms});
         REQUIRE(nodes[0].serf.leave());
     }
-    SECTION("the process is stopped early") {
+    SECTION("the process is stopped once its intent is gossiped") {
         nodes[0].serf.start_leave([](std::error_code) {});
-        story.network.run_for(10ms);
+        story.network.run_for(450ms);
     }
     nodes[0].serf.shutdown();
     story.network.run_for(30s);

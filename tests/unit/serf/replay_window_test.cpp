@@ -16,26 +16,26 @@ JoinSummary failed_at(const std::string& name, Errc reason = Errc::timed_out) {
 }
 
 TEST_CASE("earlier events are skipped while any join without replay is open") {
-    ReplayWindow window(false, false);
+    ReplayWindow window({.has_snapshot = true});
     CHECK_FALSE(window.ignores_old_events(start));
-    window.begin_join(true);
+    window.begin_join(Replay::all);
     CHECK_FALSE(window.ignores_old_events(start));
-    window.begin_join(false);
-    window.begin_join(false);
-    window.end_join(false);
+    window.begin_join(Replay::none);
+    window.begin_join(Replay::none);
+    window.end_join(Replay::none, false);
     CHECK(window.ignores_old_events(start));
-    window.end_join(false);
+    window.end_join(Replay::none, false);
     CHECK_FALSE(window.ignores_old_events(start));
 }
 
 TEST_CASE("the seeds' earlier events are skipped until one is joined, unless a replay is wanted") {
-    CHECK_FALSE(ReplayWindow(true, true).ignores_old_events(start));
+    CHECK_FALSE(ReplayWindow({.has_seeds = true, .replays = true}).ignores_old_events(start));
     const Fixture f;
-    ReplayWindow window(true, false);
+    ReplayWindow window({.has_seeds = true});
     CHECK(window.ignores_old_events(start + 1h));
-    window.begin_join(true);
+    window.begin_join(Replay::all);
     CHECK_FALSE(window.ignores_old_events(start));
-    window.end_join(true);
+    window.end_join(Replay::all, false);
     CHECK(window.ignores_old_events(start));
     window.on_seeds_tried({.joined = 1, .seeds = {}}, f.core->context().members);
     CHECK_FALSE(window.ignores_old_events(start));
@@ -43,7 +43,7 @@ TEST_CASE("the seeds' earlier events are skipped until one is joined, unless a r
 
 TEST_CASE("a node stops skipping events ten seconds after its first member, or after a missing seed") {
     const Fixture f;
-    ReplayWindow window(true, false);
+    ReplayWindow window({.has_seeds = true});
     window.on_joined(start, address_of("a"));
     window.on_joined(start + 5s, address_of("another"));
     CHECK(window.ignores_old_events(start + 9s));
@@ -58,7 +58,7 @@ TEST_CASE("a node stops skipping events ten seconds after its first member, or a
 TEST_CASE("a seed is not missing if it is a member already, or if it is this node") {
     Fixture f;
     f.join("seed");
-    ReplayWindow window(true, false);
+    ReplayWindow window({.has_seeds = true});
     window.on_joined(start, address_of("seed"));
     for (const JoinSummary& summary : {failed_at("seed"), failed_at("our alias", Errc::own_address)}) {
         window.on_seeds_tried(summary, f.core->context().members);
@@ -99,7 +99,7 @@ TEST_CASE("a join is a reunion if the peer knows us, and another member that we 
 
 TEST_CASE("while a seed is missing, only a reunion that the application has not asked for reports events") {
     const Fixture f;
-    ReplayWindow window(true, false);
+    ReplayWindow window({.has_seeds = true});
     window.on_joined(start, address_of("a"));
     window.on_seeds_tried(failed_at("seed"), f.core->context().members);
     const auto reports = [&](TimePoint now, bool is_ours) {
@@ -109,13 +109,13 @@ TEST_CASE("while a seed is missing, only a reunion that the application has not 
     CHECK(reports(start + 1min, true));
     CHECK_FALSE(reports(start + 1min, false));
     CHECK_FALSE(reports(start + 1s, true));
-    window.begin_join(false);
+    window.begin_join(Replay::none);
     CHECK_FALSE(reports(start + 1min, true));
 }
 
 TEST_CASE("while a join is due, the first state counts as the join's, and later ones do not") {
     const bool replays = GENERATE(false, true);
-    ReplayWindow window(true, replays);
+    ReplayWindow window({.has_seeds = true, .replays = replays});
     CHECK((window.on_state(start, false, [] { return true; }) == OldEvents::report) == replays);
     CHECK(window.on_state(start, false, [] { return true; }) == OldEvents::report);
 }

@@ -98,8 +98,6 @@ TEST_CASE("events are in the snapshot before they are reported, and a return fro
     core.leave(now);
     CHECK(appended(core) == "leave\n");
     finish_leave(core, now, intent);
-    core.begin_join();
-    CHECK(appended(core).starts_with("alive: us 10.0.0.1:7946\n"));
 }
 
 TEST_CASE("the snapshot of a leaving node ends before the first event that it has missed") {
@@ -132,11 +130,6 @@ TEST_CASE("the snapshot of a leaving node ends before the first event that it ha
     SECTION("also after the leave is over") {
         finish_leave(core, now, intent);
         CHECK(parse_snapshot(core.snapshot(), true).clocks.event_clock == 513);
-    }
-    SECTION("until it joins again") {
-        finish_leave(core, now, intent);
-        core.begin_join();
-        CHECK(parse_snapshot(appended(core), true).clocks.event_clock == 515);
     }
 }
 

@@ -43,8 +43,8 @@ Names events_from(BytesView state) {
 }
 
 TEST_CASE("a join that asks for a replay reports the events in the state of a stranger") {
-    ReplayWindow window(true, false);
-    window.begin_join(true);
+    ReplayWindow window({.has_seeds = true});
+    window.begin_join(Replay::all);
     CHECK(window.on_state(TimePoint(1h), true, [] { return false; }) == OldEvents::report);
 }
 

@@ -66,44 +66,21 @@ TEST_CASE("a complete rotation leaves one line for each step at each member, wit
     }
 }
 
-TEST_CASE("the node that asked warns of each change of keys that members have refused or missed") {
-    const std::string advice = " refused; the next step of a key rotation could lock members out";
-    Logged logged;
-    std::vector<Serf> nodes = logged.start_three();
-    REQUIRE(nodes[0].use_key(Bytes(16, 2)));
-    CHECK(logged.take("a", "incomplete") ==
-          Lines{"WARN use-key is incomplete: 0/3 nodes reported success, and 3" + advice});
-    nodes[2].shutdown();
-    REQUIRE(nodes[0].install_key(Bytes(16, 2)));
-    CHECK(logged.take("a", "incomplete") ==
-          Lines{"WARN install-key is incomplete: 2/3 nodes reported success, and 0" + advice});
-    CHECK(logged.take("b", "incomplete").empty());
-}
-
-TEST_CASE("a list of keys that lacks a member gets no warning") {
-    Logged logged;
-    std::vector<Serf> nodes = logged.start_three();
-    nodes[2].shutdown();
-    CHECK_FALSE(nodes[0].list_keys()->is_complete());
-    CHECK(logged.take("a", "incomplete").empty());
-}
-
-TEST_CASE("a change of keys that a shutdown ends is an error, and calls the sink no more") {
+TEST_CASE("a change of keys that a shutdown ends is an error") {
     Logged logged;
     std::vector<Serf> nodes = logged.start_three();
     nodes[2].shutdown();
     Memberlist(nodes[0].memberlist()).start_timer(1s, [&](std::error_code) { nodes[0].shutdown(); });
     CHECK(nodes[0].install_key(Bytes(16, 2)).error().code == Errc::shutting_down);
-    CHECK(logged.take("a", "incomplete").empty());
 }
 
 TEST_CASE("a member logs each refusal of a key, and one of them a minute as an error") {
     Logged logged;
     std::vector<Serf> nodes = logged.start_three();
-    REQUIRE(nodes[0].use_key(Bytes(16, 2)));
-    REQUIRE(nodes[0].remove_key(Bytes(16, 1)));
+    REQUIRE_FALSE(nodes[0].use_key(Bytes(16, 2)));
+    REQUIRE_FALSE(nodes[0].remove_key(Bytes(16, 1)));
     logged.network.run_for(1min);
-    REQUIRE(nodes[0].install_key(Bytes(5, 2)));
+    REQUIRE_FALSE(nodes[0].install_key(Bytes(5, 2)));
     CHECK(logged.take("b", "key") ==
           Lines{"ERR Failed to change primary key: requested key is not in the keyring (asked by a)",
                 "INFO Failed to remove key: removing the primary key is not allowed (asked by a)",

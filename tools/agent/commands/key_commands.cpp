@@ -9,6 +9,7 @@
 #include "agent/system/wiped.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
+#include "serf/key_answers.hpp"
 #include "status/name_text.hpp"
 #include "text/text_codec.hpp"
 #include "text/text_fields.hpp"
@@ -20,7 +21,15 @@ namespace {
 constexpr std::size_t fingerprint_digits = 16;
 
 using Keys = Wiped<std::vector<Bytes>>;
-using ChangeEverywhere = Result<serf::KeyReport> (serf::Serf::*)(BytesView);
+using serf::KeyStep;
+
+// Returns each member's answer, even if the change is incomplete.
+template <class Node>
+Result<serf::KeyReport> report_of(Node& node, KeyStep step, BytesView key) {
+    auto answers = serf::ask_about_keys(node, step, key);
+    if (!answers) return answers.error();
+    return std::move(answers->report);
+}
 
 Result<void> check_may_change_keys(const CommandContext& node) {
     if (node.keyring != nullptr) return check_fingerprints();
@@ -140,13 +149,13 @@ std::optional<Wiped<Bytes>> find_key(CommandContext& node, const std::string& te
 }
 
 // Applies `change` to this node's keyring, with the installed key that the arguments name. In a
-// Serf cluster, calls `change_everywhere` instead, which does the same on all members.
-template <Result<void> (Keyring::*change)(BytesView), ChangeEverywhere change_everywhere>
+// Serf cluster, takes `step` instead, which does the same on all members.
+template <Result<void> (Keyring::*change)(BytesView), KeyStep step>
 Result<Json> change_key(CommandContext& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto key = find_key(node, arguments.at("key").get_ref<const std::string&>());
     if (!key) return Error{Errc::unknown_key, "no key has this fingerprint; 'keys' lists them"};
-    if (node.serf) return reported(node, (*node.serf.*change_everywhere)(**key), arguments);
+    if (node.serf) return reported(node, report_of(*node.serf, step, **key), arguments);
     if (auto changed = (*node.keyring.*change)(**key); !changed) return changed.error();
     return listed(*node.keyring);
 }
@@ -172,11 +181,11 @@ Result<Json> install_key(CommandContext& node, const Json& arguments) {
     // The text may be the fingerprint of a key that only some members have.
     if (!parsed && node.serf) {
         if (const auto known = find_key(node, text))
-            return reported(node, node.serf->install_key(**known), arguments);
+            return reported(node, report_of(*node.serf, KeyStep::install, **known), arguments);
     }
     if (!parsed) return parsed.error();
     const Wiped key(std::move(*parsed));
-    if (node.serf) return reported(node, node.serf->install_key(*key), arguments);
+    if (node.serf) return reported(node, report_of(*node.serf, KeyStep::install, *key), arguments);
     if (auto added = node.keyring->add(*key); !added) return added.error();
     return listed(*node.keyring);
 }
@@ -234,17 +243,17 @@ Result<Json> shown_report(const Result<serf::KeyReport>& report) {
 Result<Json> ask_keys(serf::RpcClient& agent, const Json&) { return shown_report(agent.list_keys()); }
 
 // The argument is the key in base64, or the fingerprint of one that members have installed.
-template <Result<serf::KeyReport> (serf::RpcClient::*change)(BytesView)>
+template <KeyStep step>
 Result<Json> ask_key_change(serf::RpcClient& agent, const Json& arguments) {
     const auto& text = arguments.at("key").get_ref<const std::string&>();
     const auto info = agent.info();
     if (info && info->contains("agent") && info->at("agent").contains("consul"))
         print_warning(one_pool_warning);
-    if (const auto key = parse_key(text)) return shown_report((agent.*change)(*key));
+    if (const auto key = parse_key(text)) return shown_report(report_of(agent, step, *key));
     if (const auto checked = check_fingerprints(); !checked) return checked.error();
     const auto report = agent.list_keys();
     if (!report) return report.error();
-    if (const auto key = find_key(*report, text)) return shown_report((agent.*change)(**key));
+    if (const auto key = find_key(*report, text)) return shown_report(report_of(agent, step, **key));
     return Error{
         Errc::unknown_key,
         "this is neither a key of 16, 24 or 32 bytes in base64, nor the fingerprint of an installed one"};
@@ -252,8 +261,9 @@ Result<Json> ask_key_change(serf::RpcClient& agent, const Json& arguments) {
 
 // --- as a server of Serf's RPC -------------------------------------------------------------------
 
-RpcAnswer key_answer(const Result<serf::KeyReport>& result) {
-    const serf::KeyReport report = result ? *result : serf::KeyReport();
+RpcAnswer key_answer(const Result<serf::KeyAnswers>& result) {
+    const serf::KeyAnswers answers = result ? *result : serf::KeyAnswers();
+    const serf::KeyReport& report = answers.report;
     const auto of_all = [&](std::size_t count, const char* what) {
         return std::to_string(count) + '/' + std::to_string(report.members) + " nodes reported " + what;
     };
@@ -263,7 +273,7 @@ RpcAnswer key_answer(const Result<serf::KeyReport>& result) {
     } else if (report.answers != report.members) {
         error = of_all(report.answers, "success");
     }
-    return {error, rpc::to_value(report)};
+    return {error, rpc::to_value(answers)};
 }
 
 // Returns the byte position at which Go's base64 decoder would report an error for the invalid
@@ -280,17 +290,20 @@ std::size_t first_wrong_byte(std::string_view text) {
     return end + 4 - in_group;  // text follows the padding
 }
 
-template <ChangeEverywhere change>
+template <KeyStep step>
 RpcAnswer serve_key_change(const RpcRequest& request) {
     // Log the warning, because Serf's RPC reply has no field for it.
     if (request.node.is_in_consul) complain(one_pool_warning);
     const std::string text = rpc::text_of(request.body, "Key");
-    if (const auto key = parse_base64(text)) return key_answer((serf_in(request.node).*change)(*key));
+    if (const auto key = parse_base64(text))
+        return key_answer(serf::ask_about_keys(serf_in(request.node), step, *key));
     return {"illegal base64 data at input byte " + std::to_string(first_wrong_byte(text)),
-            rpc::to_value(serf::KeyReport())};
+            rpc::to_value(serf::KeyAnswers())};
 }
 
-RpcAnswer serve_keys(const RpcRequest& request) { return key_answer(serf_in(request.node).list_keys()); }
+RpcAnswer serve_keys(const RpcRequest& request) {
+    return key_answer(serf::ask_about_keys(serf_in(request.node), KeyStep::list, {}));
+}
 
 // --- arguments -----------------------------------------------------------------------------------
 
@@ -349,28 +362,28 @@ std::vector<Command> key_commands() {
                        partial},
          .changes = true,
          .run = install_key,
-         .rpc = {{"install-key", "Key", serve_key_change<&serf::Serf::install_key>}},
+         .rpc = {{"install-key", "Key", serve_key_change<KeyStep::install>}},
          .print = print_keys,
-         .serf_client = {ask_key_change<&serf::RpcClient::install_key>, std::vector{cluster_key},
+         .serf_client = {ask_key_change<KeyStep::install>, std::vector{cluster_key},
                          "Add a key to all members, which then also decrypt with it"}},
         {.name = "keys use",
          .help = "Encrypt with the key that has this fingerprint; affects only this node or, with --serf, "
                  "all members",
          .arguments = {{"key", Arg::key, "Fingerprint of an installed key"}, partial},
          .changes = true,
-         .run = change_key<&Keyring::use, &serf::Serf::use_key>,
-         .rpc = {{"use-key", "Key", serve_key_change<&serf::Serf::use_key>}},
+         .run = change_key<&Keyring::use, KeyStep::use>,
+         .rpc = {{"use-key", "Key", serve_key_change<KeyStep::use>}},
          .print = print_keys,
-         .serf_client = {ask_key_change<&serf::RpcClient::use_key>, std::vector{cluster_key},
+         .serf_client = {ask_key_change<KeyStep::use>, std::vector{cluster_key},
                          "Make all members encrypt with this key from now on"}},
         {.name = "keys remove",
          .help = "Remove a key from this node or, with --serf, from all members",
          .arguments = {{"key", Arg::key, "Fingerprint of the key"}, partial},
          .changes = true,
-         .run = change_key<&Keyring::remove, &serf::Serf::remove_key>,
-         .rpc = {{"remove-key", "Key", serve_key_change<&serf::Serf::remove_key>}},
+         .run = change_key<&Keyring::remove, KeyStep::remove>,
+         .rpc = {{"remove-key", "Key", serve_key_change<KeyStep::remove>}},
          .print = print_keys,
-         .serf_client = {ask_key_change<&serf::RpcClient::remove_key>, std::vector{cluster_key},
+         .serf_client = {ask_key_change<KeyStep::remove>, std::vector{cluster_key},
                          "Remove a key from all members"}},
         {.name = "keys rotate",
          .help = "Give the cluster a new key. Waits for all members that this agent has seen since it "

@@ -325,6 +325,21 @@ TEST_CASE("a client of the RPC changes the cluster's key", "[tools][loopback]") 
     CHECK(client.list_keys()->keys == std::map<std::string, std::size_t>{{to_base64(new_key), 2}});
 }
 
+TEST_CASE("a change of keys through the RPC fails, and names who refused or was silent",
+          "[tools][loopback]") {
+    testing::Network network;
+    const Agent agent({}, &network, Keyring::create(Bytes(16, 1)).value());
+    serf::Serf other = create_other(network, Keyring::create(Bytes(16, 1)).value());
+    other.shutdown();
+    serf::RpcClient client = agent.client();
+    const Error error = client.use_key(Bytes(16, 2)).error();
+    CHECK(error.code == Errc::remote_error);
+    CHECK(error.detail ==
+          "use-key is incomplete: 0 of 2 members reported success; refused by us: requested key is "
+          "not in the keyring; no answer from other");
+    CHECK(client.members());
+}
+
 TEST_CASE("a client of the RPC needs an agent and the right key", "[tools][loopback]") {
     const Agent agent("secret");
     CHECK(agent.client("secret").members());

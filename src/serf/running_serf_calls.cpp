@@ -1,0 +1,153 @@
+// The part of RunningSerf that carries out the application's calls.
+#include <utility>
+
+#include "base/leave_error.hpp"
+#include "serf/running_serf.hpp"
+
+namespace memberlist::serf {
+
+// --- joining -------------------------------------------------------------------------------------
+
+JoinHooks RunningSerf::join_hooks(Replay replay) {
+    const auto before = [self = shared_from_this(), replay]() -> Result<void> {
+        const std::lock_guard lock(self->mutex_);
+        if (self->core_.has_begun_to_leave())
+            return Error{Errc::shutting_down, "this node is leaving or has left; create a new one to return"};
+        if (replay == Replay::all && self->replay_.has_skipped_unasked()) self->core_.reopen_past_events();
+        self->replay_.begin_join(replay);
+        return {};
+    };
+    const auto after = [self = shared_from_this(), replay](const JoinSummary& summary) {
+        self->with_core([&](Core& core, TimePoint now) {
+            self->replay_.end_join(replay, summary.joined > 0);
+            if (summary.joined == 0) return;
+            core.announce_ourselves(now);
+            core.on_contact(now, Contact::made);
+        });
+    };
+    return {before, after};
+}
+
+// --- leaving -------------------------------------------------------------------------------------
+
+// If another node has our name, the leave is silent.
+OpId RunningSerf::start_leave(Duration timeout, Completion<> done, OpId id) {
+    const auto start = [self = shared_from_this()](OpId operation) {
+        return self->with_core([&](Core& core, TimePoint now) -> Result<void> {
+            if (self->pending_.is_closed()) return Errc::shutting_down;
+            self->pending_.add_own_leave(operation);
+            core.leave(now, self->own_name_.belongs_to_another(now, self->probe_interval_));
+            return {};
+        });
+    };
+    return open_operation(*node_, id, timeout, start, std::move(done));
+}
+
+void RunningSerf::leave_node() {
+    start_leave_for_layer(*node_, config().broadcast_timeout, [self = shared_from_this()](std::error_code) {
+        self->with_core([](Core& core, TimePoint now) { core.on_node_left(now); });
+    });
+}
+
+void RunningSerf::end_leave(const LeaveOver& leave) {
+    Error outcome = Errc::ok;
+    if (leave.unsent_events > 0)
+        outcome = leave_error(/*is_announced=*/true,
+                              std::to_string(leave.unsent_events) +
+                                  (leave.unsent_events == 1 ? " user event" : " user events"));
+    for (const OpId operation : with_core([this](Core&, TimePoint) { return pending_.take_own_leaves(); }))
+        finish_operation(*node_, operation, outcome);
+    ask_waiting_queries();
+}
+
+OpId RunningSerf::start_remove_failed_node(std::string name, bool prune, Completion<> done, OpId id) {
+    auto start = [self = shared_from_this(), name = std::move(name), prune](OpId operation) {
+        return self->with_core([&](Core& core, TimePoint now) -> Result<void> {
+            if (self->pending_.is_closed()) return Errc::shutting_down;
+            self->pending_.add(core.force_leave(now, name, prune), operation);
+            return {};
+        });
+    };
+    return open_operation(*node_, id, no_timeout, std::move(start), std::move(done));
+}
+
+void RunningSerf::on_intent_sent(const IntentSent& intent) {
+    const OpId removal = with_core([&](Core& core, TimePoint now) {
+        core.on_intent_sent(now, intent.intent);
+        return pending_.take(intent.intent);
+    });
+    finish_operation(*node_, removal, intent.is_complete ? Errc::ok : Errc::timed_out);
+}
+
+// --- tags ----------------------------------------------------------------------------------------
+
+OpId RunningSerf::start_set_tags(Tags tags, Completion<> done, OpId id) {
+    const auto set = with_core([&](Core& core, TimePoint) { return core.set_tags(std::move(tags)); });
+    if (set) return node_->start_update_metadata(config().broadcast_timeout, std::move(done), id);
+    return refuse_operation(*node_, id, set.error(), std::move(done));
+}
+
+// --- queries -------------------------------------------------------------------------------------
+
+// The application can see that the node is ready before we are told. Needs the lock.
+void RunningSerf::note_if_ready(TimePoint now) {
+    if (node_->is_ready()) core_.on_contact(now, Contact::made);
+}
+
+Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView payload,
+                                              const QueryOptions& options, ReplyHandler on_reply) {
+    if (auto here = check_process(*node_); !here) return here.error();
+    return with_core([&](Core& core, TimePoint now) -> Result<StartedQuery> {
+        if (pending_.is_closed()) return Errc::shutting_down;
+        note_if_ready(now);
+        if (core.is_seeking()) return Errc::not_ready;
+        auto query = core.ask(now, name, payload, options);
+        if (query) pending_.add(query->id, std::move(on_reply));
+        return query;
+    });
+}
+
+void RunningSerf::cancel_query(QueryId query) {
+    with_core([&](Core& core, TimePoint) { core.cancel(query); });
+}
+
+Result<void> RunningSerf::ask_after_seeds(OpId operation, PendingCalls::Unasked ask) {
+    std::unique_lock lock(mutex_);
+    if (pending_.is_closed()) return Errc::shutting_down;
+    if (!core_.is_seeking()) {
+        lock.unlock();
+        ask();
+        return {};
+    }
+    if (pending_.unasked_count() >= CoreLimits::open_queries)
+        return Error{Errc::limit_exceeded,
+                     std::to_string(CoreLimits::open_queries) + " queries wait for the seeds"};
+    pending_.add_unasked(operation, std::move(ask));
+    return {};
+}
+
+void RunningSerf::forget_unasked(OpId operation) {
+    std::unique_lock lock(mutex_);
+    const auto destroyed_without_lock = pending_.take_unasked(operation);
+    lock.unlock();
+}
+
+// Deferred, because a node that is its own only seed reports that failure before it is ready.
+void RunningSerf::ask_waiting_queries() {
+    node_->defer([self = shared_from_this()](std::error_code stopped) {
+        const auto take_next = [&](Core&, TimePoint now) {
+            self->note_if_ready(now);
+            return self->pending_.take_first_unasked();
+        };
+        if (stopped) return;
+        while (const auto ask = self->with_core(take_next)) ask();
+    });
+}
+
+Duration RunningSerf::longest_query(const QueryOptions& options) const {
+    return look([&](const Core& core) {
+        return core.query_timeout(options) + (core.is_seeking() ? longest_seed_join_ : Duration::zero());
+    });
+}
+
+}  // namespace memberlist::serf

@@ -1,0 +1,67 @@
+// A change of keys succeeds only if every member has made it.
+#include "serf/key_answers.hpp"
+
+#include "unit/serf/serf_cluster.hpp"
+
+namespace memberlist::serf::key_answers_test {
+
+struct KeyedCluster {
+    KeyedCluster() {
+        for (const char* name : {"a", "b", "c"}) add(name);
+        network.run_for(10s);
+    }
+    void add(const std::string& name) {
+        Config config = named(name);
+        config.node.secret_key = Bytes(16, 1);
+        config.node.seeds = {"a"};
+        config.node.retransmit_mult = 12;  // so that gossip misses nobody
+        nodes.push_back(create(network, config).serf);
+    }
+
+    Network network;
+    std::vector<Serf> nodes;
+};
+
+TEST_CASE_METHOD(KeyedCluster, "a change of keys fails, and names the members that are silent or refuse") {
+    nodes[2].shutdown();
+    SECTION("one is silent") {
+        const Error error = nodes[0].install_key(Bytes(16, 2)).error();
+        CHECK(error.code == Errc::no_response);
+        CHECK(error.detail == "install-key is incomplete: 2 of 3 members reported success; no answer from c");
+    }
+    SECTION("another refuses") {
+        REQUIRE(nodes[0].memberlist().keyring()->add(Bytes(16, 2)));
+        const Error error = nodes[0].use_key(Bytes(16, 2)).error();
+        CHECK(error.code == Errc::remote_error);
+        CHECK(error.detail ==
+              "use-key is incomplete: 1 of 3 members reported success; refused by b: requested "
+              "key is not in the keyring; no answer from c");
+    }
+    SECTION("a list only shows it") { CHECK_FALSE(nodes[0].list_keys().value().is_complete()); }
+}
+
+TEST_CASE_METHOD(KeyedCluster, "a change of keys ends as soon as all members have made it") {
+    const TimePoint began = network.now();
+    CHECK(nodes[0].install_key(Bytes(16, 2)).value().answered == std::vector<std::string>{"a", "b", "c"});
+    CHECK(network.now() - began < 2s);
+}
+
+TEST_CASE_METHOD(KeyedCluster, "the answer of a newcomer does not stand in for a silent member") {
+    nodes[2].shutdown();
+    add("d");
+    const KeyAnswers answers = ask_about_keys(nodes[0], KeyStep::install, Bytes(16, 2)).value();
+    REQUIRE(answers.report.answered == std::vector<std::string>{"a", "b", "d"});
+    CHECK(answers.silent == std::vector<std::string>{"c"});
+    CHECK_FALSE(answers.report.is_complete());
+}
+
+TEST_CASE("the error of a change of keys names twenty members, and counts the rest") {
+    KeyAnswers answers;
+    answers.report.members = 25;
+    answers.silent.assign(25, "line\nbreak");
+    const std::string text = outcome_of(KeyStep::remove, answers, Errc::no_response).error().detail;
+    CHECK(text.ends_with(" and 5 more"));
+    CHECK(text.find('\n') == std::string::npos);
+}
+
+}  // namespace memberlist::serf::key_answers_test
