@@ -1,8 +1,7 @@
 // Consul from a coroutine whose thread also runs the node: it registers a service, finds another
-// one, and leaves. It polls Consul's two waits, because waiting would stop the node.
+// one, and leaves.
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 #include <asio/use_awaitable.hpp>
 #include <serf/asio.hpp>
 #include <serf/consul.hpp>
@@ -16,27 +15,22 @@ using namespace std::chrono_literals;
 using memberlist::Executor;
 using memberlist::Memberlist;
 
-// --- polling ---
-// Returns false if Consul has not answered within a minute.
-asio::awaitable<bool> wait_for_consul(const serf::ConsulRegistration& web, const serf::ConsulWatch& db) {
-    asio::steady_timer timer(co_await asio::this_coro::executor);
-    for (int tries = 0; tries < 600; ++tries) {
-        if (web.wait_until_synced(0s) && db.wait_until_known(0s)) co_return true;
-        timer.expires_after(100ms);
-        co_await timer.async_wait(asio::use_awaitable);
-    }
-    co_return false;
+// --- waiting ---
+// Throws if Consul does not answer within a minute.
+asio::awaitable<void> find_database(const serf::ConsulRegistration& web, const serf::ConsulWatch& db) {
+    co_await async_wait_until_synced(web, 1min, asio::use_awaitable);
+    const serf::ConsulInstances instances = co_await async_wait_until_known(db, 1min, asio::use_awaitable);
+    for (const serf::ConsulInstance& instance : instances)
+        std::cout << "found " << instance.address << ':' << instance.port << '\n';
 }
 // --- end ---
 
 asio::awaitable<void> find_and_leave(serf::Serf node, const serf::ConsulRegistration& web,
                                      const serf::ConsulWatch& db) {
-    if (co_await wait_for_consul(web, db)) {
-        const serf::ConsulInstances instances = db.instances().value();
-        for (const serf::ConsulInstance& instance : instances)
-            std::cout << "found " << instance.address << ':' << instance.port << '\n';
-    } else {
-        std::cerr << "Consul has not answered\n";
+    try {
+        co_await find_database(web, db);
+    } catch (const std::system_error& error) {
+        std::cerr << "Consul has not answered: " << error.what() << '\n';
     }
     const auto left = co_await async_leave(node, 15s, memberlist::with_detail(asio::use_awaitable));
     if (!left) std::cerr << left.error().message() << '\n';

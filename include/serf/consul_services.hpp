@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "memberlist/detail/stopped_memberlist.hpp"
 #include "memberlist/transports.hpp"
 #include "serf/serf.hpp"
 
@@ -92,11 +93,10 @@ struct ConsulApi {
 };
 
 /// Keeps services registered for as long as it exists, on a thread of its own. It holds a handle to
-/// the node. Destroying it leaves the entries in the catalog; Serf::leave() removes them. The
-/// destructor waits up to six seconds for a registration that is under way.
-///
-/// Destroying a registration also ends each `health_ttl`, because this object keeps that time, not
-/// Consul. The services then keep their last written health for as long as the node lives.
+/// the node. Destroying it leaves the entries in the catalog; Serf::leave() removes them. But
+/// nobody can renew a `health_ttl` afterwards, so the destructor makes those services critical,
+/// unless a newer registration has taken over. It waits up to six seconds for Consul, and warns if
+/// it fails.
 ///
 /// The node's MetricsSink receives the gauges serf.consul.services and serf.consul.registered,
 /// which is 1 while status() succeeds, and the counter serf.consul.failed_syncs.
@@ -129,10 +129,8 @@ public:
     /// before this call, or a later value. Use it before you stop serving. `Duration::max()` means
     /// no limit, and `0s` that it does not wait. Thread-safe. Errors:
     /// - `timed_out`: the detail says what is in the way. The registration goes on trying.
-    ///
-    /// Waiting stops a node that runs on the calling thread, so the other members may declare it
-    /// failed; there is no `would_deadlock`. In a node's callback, or in a coroutine on the node's
-    /// context, poll with `0s` (docs/guide/serf.md).
+    /// - `would_deadlock`: the call would have to wait in a callback, or on a thread that runs the
+    ///   node's context. serf/asio.hpp has async_wait_until_synced().
     virtual Result<void> wait_until_synced([[maybe_unused]] Duration timeout) const { return status(); }
     /// Gives the service with this name and port new tags, metadata, weights and address. It stays
     /// listed, and keeps its health and `health_ttl`. It does not block: the last value is written
@@ -141,6 +139,15 @@ public:
     virtual Result<void> update([[maybe_unused]] const ConsulService& service) {
         return Errc::invalid_argument;
     }
+
+#ifndef DOXYGEN
+    // Not for applications: what async_wait_until_synced() calls. The defaults suit a mock.
+    virtual const Memberlist& node_of_async_wait() const { return detail::stopped_memberlist(); }
+    virtual void begin_async_wait(Duration timeout, Completion<> done, OpId) const {
+        const Result<void> synced = wait_until_synced(timeout);
+        done.call_with_detail(synced ? Error(Errc::ok) : synced.error());
+    }
+#endif
 };
 
 /// Registers `services` in the background, once Consul lists `node`, and again whenever they are

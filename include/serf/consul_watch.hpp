@@ -74,11 +74,18 @@ public:
     /// `status` then fails. `Duration::max()` means no limit, and `0s` that it does not wait.
     /// Errors:
     /// - `timed_out`: the detail says what is in the way. The watch goes on trying.
-    ///
-    /// Waiting stops a node that runs on the calling thread, so the other members may declare it
-    /// failed; there is no `would_deadlock`. In a node's callback, or in a coroutine on the node's
-    /// context, poll with `0s` (docs/guide/serf.md).
+    /// - `would_deadlock`: the call would have to wait in a callback, or on a thread that runs the
+    ///   node's context. serf/asio.hpp has async_wait_until_known().
     virtual Result<ConsulInstances> wait_until_known(Duration timeout) const = 0;
+
+#ifndef DOXYGEN
+    // Not for applications: what async_wait_until_known() calls. The defaults suit a mock.
+    virtual const Memberlist& node_of_async_wait() const { return detail::stopped_memberlist(); }
+    virtual void begin_async_wait(Duration timeout, Completion<ConsulInstances> done, OpId) const {
+        const Result<ConsulInstances> known = wait_until_known(timeout);
+        done.call_with_detail(known ? Error(Errc::ok) : known.error(), known ? *known : ConsulInstances());
+    }
+#endif
 };
 
 /// Starts to watch a service. The token needs service:read on the service,

@@ -14,7 +14,7 @@ constexpr std::chrono::seconds node_look_interval{1};
 // Consul shows a restarted service with its old health until we write.
 constexpr std::chrono::milliseconds join_look_interval{20};
 constexpr std::chrono::seconds join_time{10};
-// How long a series of calls to Consul that has added a service may go on after stop().
+// How long a series of calls to Consul may go on after stop().
 constexpr std::chrono::seconds last_pass_time{6};
 // This many syncs may find our node unlisted without a warning: Consul needs a moment to list it.
 constexpr std::size_t quiet_failures = 3;
@@ -56,6 +56,18 @@ void Registrar::hurry_notes(TimePoint now) {
     release_notes(now);
 }
 
+void Registrar::end_health_ttls() {
+    if (tried_version_ == 0) return;  // we have written nothing
+    for (WantedService& wanted : wanted_) {
+        const bool is_known_critical =
+            wanted.service.health == serf::ConsulHealth::critical && has_synced(version_);
+        if (!wanted.service.health_ttl || is_known_critical) continue;
+        make_critical(wanted, "the program no longer reports its health");
+        owes_last_write_ = true;
+    }
+    if (owes_last_write_) ++version_;
+}
+
 void Registrar::stop(TimePoint now) { stopped_at_ = now; }
 
 // A service that reaches Consul after our node has left would stay in DNS without a check. So after
@@ -63,7 +75,8 @@ void Registrar::stop(TimePoint now) { stopped_at_ = now; }
 // to remove the service again.
 bool Registrar::gives_up(TimePoint now) const {
     if (!stopped_at_) return false;
-    return !pass_ || !pass_->has_added || now >= *stopped_at_ + last_pass_time;
+    const bool has_work = owes_last_write_ || (pass_ && pass_->has_added);
+    return !has_work || now >= *stopped_at_ + last_pass_time;
 }
 
 // --- steps ---------------------------------------------------------------------------------------
@@ -78,6 +91,12 @@ Registrar::Step Registrar::next(TimePoint now, const NodeFacts& node) {
             end_pass(now, node);
             continue;
         }
+        if (owes_last_write_) {
+            // Consul itself takes the services of a node out that has left or is cut off.
+            owes_last_write_ = node.self && !node.is_alone;
+            if (node.self && owes_last_write_) begin_pass(SyncStep::write_health, *node.self);
+            continue;
+        }
         // Without services, the work is done once the old entries are gone.
         if (wanted_.empty() && status_) break;
         const SyncStep step =
@@ -85,6 +104,7 @@ Registrar::Step Registrar::next(TimePoint now, const NodeFacts& node) {
         if (step == SyncStep::wait || !node.self) return WaitUntil{next_deadline(now, node)};
         begin_pass(step, *node.self);
     }
+    if (owes_last_write_) end_last_write(Error{Errc::timed_out, "Consul has not answered in time"});
     return Finished{};
 }
 
@@ -169,12 +189,13 @@ void Registrar::on_answer(const Result<Json>& answer) {
 void Registrar::end_pass(TimePoint now, const NodeFacts& node) {
     MEMBERLIST_ASSERT(pass_ && catalog_.next_call() == nullptr);
     const Pass pass = std::exchange(pass_, std::nullopt).value_or(Pass{});
-    if (stopped_at_) return;
+    if (stopped_at_ && (!owes_last_write_ || pass.version < version_)) return;
     Result<void> result = catalog_.result();
     if (pass.kind == SyncStep::write_health && !result) {
         if (node.self) begin_pass(SyncStep::sync, *node.self);
         return;
     }
+    if (stopped_at_) return end_last_write(result);
     if (pass.kind == SyncStep::sync) {
         schedule_.on_synced(now, result.has_value());
         const std::vector<std::string>& foreign = catalog_.kept_foreign();
@@ -184,6 +205,13 @@ void Registrar::end_pass(TimePoint now, const NodeFacts& node) {
     }
     if (result) synced_version_ = pass.version;
     set_status(std::move(result));
+}
+
+// `shutting_down` stands for a service that Consul lacks, and that we no longer add.
+void Registrar::end_last_write(const Result<void>& result) {
+    owes_last_write_ = false;
+    if (!result && result.error().code != Errc::shutting_down)
+        reports_.emplace_back(HealthLeftBehind{result.error()});
 }
 
 void Registrar::on_lack_of_resources(TimePoint now) noexcept {

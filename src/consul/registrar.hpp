@@ -3,8 +3,8 @@
 // to wait. Not thread-safe.
 //
 // A pass is one series of calls that brings Consul's catalog in line with those services. The
-// registrar alternates between waiting and making a pass. It is finished after stop(), or once it
-// has synced an empty list of services.
+// registrar alternates between waiting and making a pass. It is finished after stop() and
+// the last write that may follow it, or once it has synced an empty list of services.
 //
 // What always holds:
 // - At most one pass is under way. Answers arrive only during it, and it ends with no call left.
@@ -49,7 +49,11 @@ public:
     struct HealthExpired {
         WantedService wanted;
     };
-    using Report = std::variant<Registered, NewFailure, SyncEnded, ForeignEntries, HealthExpired>;
+    struct HealthLeftBehind {  // the last write has failed
+        Error error;
+    };
+    using Report =
+        std::variant<Registered, NewFailure, SyncEnded, ForeignEntries, HealthExpired, HealthLeftBehind>;
 
     // `services` have passed check_services().
     Registrar(TimePoint now, std::vector<serf::ConsulService> services, Catalog::Foreign foreign);
@@ -62,6 +66,9 @@ public:
     // Releases the notes (the outputs of checks) that are held back to save writes. Call it before
     // waiting for version(), so that the version covers them.
     void hurry_notes(TimePoint now);
+    // Makes the services with a `health_ttl` critical, because nobody will keep their time. Call it
+    // just before stop(), which one attempt to write that then outlasts.
+    void end_health_ttls();
     void stop(TimePoint now);
 
     // What to do next. A CatalogCall must be followed by on_answer() or on_lack_of_resources().
@@ -95,6 +102,7 @@ private:
     void begin_pass(SyncStep kind, const serf::Member& self);
     std::optional<CatalogCall> next_call(const NodeFacts& node);
     void end_pass(TimePoint now, const NodeFacts& node);
+    void end_last_write(const Result<void>& result);
     bool may_sync(TimePoint now, const NodeFacts& node);
     TimePoint next_deadline(TimePoint now, const NodeFacts& node) const;
     void set_status(Result<void> status);
@@ -108,6 +116,7 @@ private:
     SyncSchedule schedule_;
     std::optional<Pass> pass_;
     std::optional<TimePoint> stopped_at_;
+    bool owes_last_write_ = false;  // see end_health_ttls()
     TimePoint last_with_peers_;
     Result<void> status_ =
         Error{Errc::unknown_node, "Consul has not been asked yet, or this node has not joined"};

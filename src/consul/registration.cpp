@@ -1,12 +1,14 @@
 // Implements register_services(): a thread that keeps our services registered in Consul's catalog.
 
 #include "base/fork.hpp"
+#include "base/layer_calls.hpp"
 #include "base/local_services.hpp"
 #include "base/logger.hpp"
 #include "base/metrics.hpp"
 #include "base/start_thread.hpp"
 #include "base/upper_layer.hpp"
 #include "consul/api_client.hpp"
+#include "consul/async_waits.hpp"
 #include "consul/registrar.hpp"
 #include "consul/waiting.hpp"
 
@@ -27,7 +29,7 @@ void publish_local_services(const Serf& node, std::span<const consul::WantedServ
 }
 
 // Does what a Registrar says: makes its calls, waits for its deadlines, and logs its reports.
-class RegistrationLoop {
+class RegistrationLoop : public std::enable_shared_from_this<RegistrationLoop> {
 public:
     RegistrationLoop(Serf node, Registrar registrar, consul::ApiClient client, LogSink log)
         : node_(std::move(node)),
@@ -53,6 +55,7 @@ public:
     void stop() {
         {
             const std::lock_guard lock(mutex_);
+            if (registrations_of(node_) == number_) registrar_.end_health_ttls();
             registrar_.stop(now());
             changed_.notify_all();
         }
@@ -85,19 +88,49 @@ public:
     }
 
     Result<void> wait_until_synced(Duration timeout) {
+        const std::uint64_t version = version_to_await();
+        if (has_synced(version)) return {};
+        if (auto may = consul::check_may_wait(node(), timeout, "async_wait_until_synced()"); !may) return may;
         std::unique_lock lock(mutex_);
-        registrar_.hurry_notes(now());
-        changed_.notify_all();
-        const auto is_synced = [this, version = registrar_.version()] {
-            return registrar_.has_synced(version);
-        };
-        if (changed_.wait_for(lock, consul::waitable(timeout), is_synced)) return {};
-        const Result<void>& status = registrar_.status();
-        return Error{Errc::timed_out,
-                     status ? "Consul has not confirmed the health yet" : status.error().message()};
+        if (changed_.wait_for(lock, consul::waitable(timeout),
+                              [&] { return registrar_.has_synced(version); }))
+            return {};
+        lock.unlock();
+        return not_synced();
     }
 
+    void begin_async_wait(Duration timeout, Completion<> done, OpId id) {
+        auto explain = [weak = weak_from_this(), done = std::move(done)](const Error& outcome) mutable {
+            const auto self = weak.lock();
+            done.call_with_detail(self != nullptr && outcome.code == Errc::timed_out ? self->not_synced()
+                                                                                     : outcome);
+        };
+        consul::AsyncWaits::start(
+            {shared_from_this(), &waits_}, timeout,
+            [this, version = version_to_await()] { return has_synced(version); },
+            taking_detail(std::move(explain)), id);
+    }
+
+    const Memberlist& node() const { return node_.memberlist(); }
+
 private:
+    std::uint64_t version_to_await() {
+        const std::lock_guard lock(mutex_);
+        registrar_.hurry_notes(now());
+        changed_.notify_all();
+        return registrar_.version();
+    }
+
+    bool has_synced(std::uint64_t version) const {
+        const std::lock_guard lock(mutex_);
+        return registrar_.has_synced(version);
+    }
+
+    Error not_synced() const {
+        const Result<void> last = status();
+        return {Errc::timed_out, last ? "Consul has not confirmed the health yet" : last.error().message()};
+    }
+
     consul::NodeFacts node_facts() const {
         auto self = node_.find_member(name_);
         if (self && self->status != MemberStatus::alive) self.reset();
@@ -118,6 +151,7 @@ private:
         has_registered_ = registrar_.has_registered();
         changed_.notify_all();
         lock.unlock();
+        waits_.look();
 
         // Set the gauge `serf.consul.registered` to 0 even if we have not contacted Consul yet, so
         // that an alert on that gauge also fires for a node that never joins.
@@ -179,7 +213,13 @@ private:
                   {{"service", consul::id_of(expired.wanted.service)}, {"note", expired.wanted.note}});
     }
 
+    void on(const Registrar::HealthLeftBehind& left) const {
+        log_.warn("this registration ends, but its services with a health_ttl may stay passing: {error}",
+                  {{"error", left.error}});
+    }
+
     const Serf node_;
+    const std::uint64_t number_ = ++registrations_of(node_);
     const std::string name_ = node_.memberlist().local_node().name;
     const std::size_t service_count_;
     consul::ApiClient client_;
@@ -189,12 +229,13 @@ private:
     mutable Condition changed_;
     Registrar registrar_;
     std::atomic<bool> has_registered_ = false;  // a copy that the child of a fork can read
+    consul::AsyncWaits waits_{node_.memberlist()};
 };
 
 // Runs a RegistrationLoop on a thread.
 class Registration final : public ConsulRegistration {
 public:
-    explicit Registration(std::unique_ptr<RegistrationLoop> loop) : loop_(std::move(loop)) {}
+    explicit Registration(std::shared_ptr<RegistrationLoop> loop) : loop_(std::move(loop)) {}
     Registration(const Registration&) = delete;
     Registration& operator=(const Registration&) = delete;
 
@@ -225,10 +266,15 @@ public:
         if (origin_.has_forked()) return left_behind_by_fork();
         return loop_->wait_until_synced(timeout);
     }
+    const Memberlist& node_of_async_wait() const override { return loop_->node(); }
+    void begin_async_wait(Duration timeout, Completion<> done, OpId id) const override {
+        if (origin_.has_forked()) return done.call_with_detail(left_behind_by_fork());
+        loop_->begin_async_wait(timeout, std::move(done), id);
+    }
 
 private:
     const ForkDetector origin_;
-    std::unique_ptr<RegistrationLoop> loop_;
+    std::shared_ptr<RegistrationLoop> loop_;
     std::thread thread_ = start_thread("consul", [loop = loop_.get()] { loop->run(); });
 };
 
@@ -243,7 +289,7 @@ Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
         if (!client) return client.error();
         Registrar registrar(now(), std::move(services), foreign);
         publish_local_services(node, registrar.services());
-        auto loop = std::make_unique<RegistrationLoop>(node, std::move(registrar), std::move(*client),
+        auto loop = std::make_shared<RegistrationLoop>(node, std::move(registrar), std::move(*client),
                                                        std::move(log));
         return std::unique_ptr<ConsulRegistration>(std::make_unique<Registration>(std::move(loop)));
     } catch (const std::system_error& lack) {  // no thread could be started

@@ -163,15 +163,19 @@ bool release_note(TimePoint now, WantedService& wanted) {
     return true;
 }
 
-bool expire(TimePoint now, WantedService& wanted) {
-    if (!wanted.expires || now < *wanted.expires) return false;
-    const auto ttl_ms = wanted.service.health_ttl.value_or(Duration::zero()) / std::chrono::milliseconds(1);
-    wanted.note = "the program has not reported its health for " + std::to_string(ttl_ms) + " ms";
+void make_critical(WantedService& wanted, std::string note) {
+    wanted.note = std::move(note);
     wanted.service.health = serf::ConsulHealth::critical;
     wanted.expires.reset();
     // Reset the schedule of deferred notes (outputs of the check), so that no older note replaces
-    // the one about the expiry, and the note of the next health report is written at once.
+    // this one, and the note of the next health report is written at once.
     wanted.next_note = {};
+}
+
+bool expire(TimePoint now, WantedService& wanted) {
+    if (!wanted.expires || now < *wanted.expires) return false;
+    const auto ttl_ms = wanted.service.health_ttl.value_or(Duration::zero()) / std::chrono::milliseconds(1);
+    make_critical(wanted, "the program has not reported its health for " + std::to_string(ttl_ms) + " ms");
     return true;
 }
 

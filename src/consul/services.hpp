@@ -42,5 +42,7 @@ Result<bool> update_service(std::span<WantedService> all, const serf::ConsulServ
 bool release_note(TimePoint now, WantedService& wanted);
 // Makes the service critical if its health was not renewed in time. Returns whether it did so.
 bool expire(TimePoint now, WantedService& wanted);
+// Makes the service critical until the next report of its health, with `note` as the reason.
+void make_critical(WantedService& wanted, std::string note);
 
 }  // namespace memberlist::consul

@@ -1,11 +1,13 @@
 // Implements watch_service(): a thread that queries Consul for the healthy instances of a service.
 
 #include "base/fork.hpp"
+#include "base/layer_calls.hpp"
 #include "base/logger.hpp"
 #include "base/start_thread.hpp"
 #include "base/upper_layer.hpp"
 #include "consul/api_calls.hpp"
 #include "consul/api_client.hpp"
+#include "consul/async_waits.hpp"
 #include "consul/lookup.hpp"
 #include "consul/waiting.hpp"
 
@@ -14,13 +16,14 @@ namespace memberlist::serf {
 namespace {
 
 // Shared by a watch and its thread, because `on_change` may destroy the watch.
-class WatchLoop {
+class WatchLoop : public std::enable_shared_from_this<WatchLoop> {
 public:
     WatchLoop(const Serf& node, ConsulQuery query, consul::ApiClient client, LogSink log)
         : query_(std::move(query)),
           client_(std::move(client)),
           log_(std::move(log), LogLevel::info, node.memberlist().local_node().name),
-          lookup_(query_, node.tags()) {}
+          lookup_(query_, node.tags()),
+          waits_(node.memberlist()) {}
 
     void run() {
         for (Duration pause{}; sleep(pause);) {
@@ -46,13 +49,38 @@ public:
     }
 
     Result<ConsulInstances> wait_until_known(Duration timeout) const {
+        if (!is_known()) {
+            if (auto may = consul::check_may_wait(node(), timeout, "async_wait_until_known()"); !may)
+                return may.error();
+        }
         std::unique_lock lock(mutex_);
         if (changed_.wait_for(lock, consul::waitable(timeout), [this] { return lookup_.is_known(); }))
             return lookup_.instances(consul::now());
         return Error{Errc::timed_out, lookup_.status().error().message()};
     }
 
+    void begin_async_wait(Duration timeout, Completion<ConsulInstances> done, OpId id) {
+        auto fetch = [weak = weak_from_this(), done = std::move(done)](const Error& outcome) mutable {
+            if (outcome.code && outcome.code != Errc::timed_out) return done.call_with_detail(outcome, {});
+            const auto self = weak.lock();
+            if (self == nullptr) return done(Errc::operation_canceled, {});
+            const Result<ConsulInstances> known = self->wait_until_known(Duration::zero());
+            if (!known) return done.call_with_detail(known.error(), {});
+            done(Errc::ok, *known);
+        };
+        consul::AsyncWaits::start(
+            {shared_from_this(), &waits_}, timeout, [this] { return is_known(); },
+            taking_detail(std::move(fetch)), id);
+    }
+
+    const Memberlist& node() const { return waits_.node(); }
+
 private:
+    bool is_known() const {
+        const std::lock_guard lock(mutex_);
+        return lookup_.is_known();
+    }
+
     // Waits for `pause`. Returns false if the watch has been stopped.
     bool sleep(Duration pause) {
         std::unique_lock lock(mutex_);
@@ -69,6 +97,7 @@ private:
             std::swap(lookup_, next);
             changed_.notify_all();
         }
+        waits_.look();
         if (outcome.judgment == consul::Judgment::fail_over) client_.forget_server(lookup_.status().error());
         log_status();
         if (!outcome.newly_skipped.empty())
@@ -111,6 +140,7 @@ private:
     mutable Condition changed_;
     consul::Lookup lookup_;
     std::atomic<bool> is_stopped_ = false;
+    consul::AsyncWaits waits_;
 };
 
 class Watch final : public ConsulWatch {
@@ -141,6 +171,12 @@ public:
     Result<ConsulInstances> wait_until_known(Duration timeout) const override {
         if (origin_.has_forked()) return left_behind_by_fork();
         return loop_->wait_until_known(timeout);
+    }
+
+    const Memberlist& node_of_async_wait() const override { return loop_->node(); }
+    void begin_async_wait(Duration timeout, Completion<ConsulInstances> done, OpId id) const override {
+        if (origin_.has_forked()) return done.call_with_detail(left_behind_by_fork(), {});
+        loop_->begin_async_wait(timeout, std::move(done), id);
     }
 
 private:

@@ -351,6 +351,58 @@ TEST_CASE("a stop ends a registration at once, unless it has just added a servic
     }
 }
 
+TEST_CASE("a registration that ends makes its services with a time to live critical") {
+    Registration run({web(passing, 1h)});
+    run.run_for(1s);
+    const auto stop = [&] {
+        run.registrar.end_health_ttls();
+        run.registrar.stop(run.now);
+    };
+    SECTION("at once") { stop(); }
+    SECTION("after the write that is under way") {
+        run.set(warning);
+        const CatalogCall write = run.run_until(Purpose::replace_check);
+        stop();
+        CHECK_FALSE(run.registrar.gives_up(run.now + 5s));
+        run.registrar.on_answer(run.consul.answer(write));
+    }
+    SECTION("if the write of that state had failed") {
+        run.is_down = true;
+        run.report(critical, "");
+        run.is_down = false;
+        stop();
+    }
+    run.run_for(0s);
+    CHECK(run.consul.web_check("Status") == "critical");
+    CHECK(run.is_finished());
+    CHECK(run.count_reports<Registrar::HealthLeftBehind>() == 0);
+}
+
+TEST_CASE("a registration that cannot write its end says so, and does not hang") {
+    Registration run({web(passing, 1h)});
+    run.run_for(1s);
+    run.registrar.end_health_ttls();
+    run.registrar.stop(run.now);
+    SECTION("Consul refuses") { run.is_down = true; }
+    SECTION("Consul is silent") { run.now += 6s; }
+    run.run_for(0s);
+    CHECK(run.is_finished());
+    CHECK(run.count_reports<Registrar::HealthLeftBehind>() == 1);
+}
+
+TEST_CASE("a registration that ends writes nothing without a time to live, or if its node has left") {
+    const bool has_ttl = GENERATE(false, true);
+    Registration run({web(passing, has_ttl ? std::optional<Duration>(1h) : std::nullopt)});
+    run.run_for(1s);
+    if (has_ttl) run.node.self.reset();
+    run.consul.requests = 0;
+    run.registrar.end_health_ttls();
+    run.registrar.stop(run.now);
+    CHECK(run.is_finished());
+    CHECK(run.consul.requests == 0);
+    CHECK(run.count_reports<Registrar::HealthLeftBehind>() == 0);
+}
+
 TEST_CASE("a node that has left adds nothing") {
     Registration run({web(passing)});
     run.registrar.on_answer(run.consul.answer(run.run_until(Purpose::read_checks)));

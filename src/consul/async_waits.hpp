@@ -1,0 +1,39 @@
+// AsyncWaits: the open async_ waits of one registration or watch. Each is an operation of the node,
+// which therefore provides its timeout, its cancellation and its end at a shutdown. Thread-safe.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "base/fork.hpp"
+#include "memberlist/memberlist.hpp"
+
+namespace memberlist::consul {
+
+class AsyncWaits {
+public:
+    explicit AsyncWaits(Memberlist node) : node_(std::move(node)) {}
+    // Ends the open waits with `operation_canceled`.
+    ~AsyncWaits();
+    AsyncWaits(const AsyncWaits&) = delete;
+    AsyncWaits& operator=(const AsyncWaits&) = delete;
+
+    // Opens a wait until `is_over` returns true. `waits` points into the object that owns it, which
+    // exists during each call of `is_over`. A `timeout` of zero does not wait.
+    static void start(const std::shared_ptr<AsyncWaits>& waits, Duration timeout,
+                      std::function<bool()> is_over, Completion<> done, OpId id);
+    // Ends the waits that are over. Call it after each change, without a lock that `is_over` takes.
+    void look();
+    const Memberlist& node() const { return node_; }
+
+private:
+    Memberlist node_;
+    Mutex mutex_;  // guards the member below
+    std::map<OpId, std::function<bool()>> open_;
+};
+
+// Fails if waiting for `timeout` would stop a node. The error recommends `alternative`.
+Result<void> check_may_wait(const Memberlist& node, Duration timeout, std::string_view alternative);
+
+}  // namespace memberlist::consul
