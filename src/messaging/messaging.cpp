@@ -109,9 +109,11 @@ void Messaging::stop() {
     const std::size_t messages = outbox_.fail_if(
         Errc::shutting_down, [](const Outgoing&) { return true; }, every_message);
     report_drops("shutdown()", messages, broadcasts_.drop_unsent());
-    if (const std::size_t unhandled = deliveries_.clear(); unhandled > 0)
-        context_.telemetry.log.warn("shutdown() leaves {messages} received messages unhandled",
-                                    {{"messages", unhandled}});
+    const std::size_t unhandled = deliveries_.clear();
+    if (unhandled == 0) return;
+    context_.count_drop(Errc::shutting_down, unhandled);
+    context_.telemetry.log.warn("shutdown() leaves {messages} received messages unhandled",
+                                {{"messages", unhandled}});
 }
 
 void Messaging::report_drops(std::string_view cause, std::size_t messages, std::size_t broadcasts) {

@@ -7,7 +7,7 @@
 // - A request is handled at most once per run of a node, and not at all if its caller was told so.
 //   A run speaks only for itself: a late copy of a packet may reach another one.
 // - A message on a connection arrives at most once, and in order. If it does not, its sender is
-//   told.
+//   told. Only if both stop while it waits for its handler, the receiver counts it instead.
 // - A send succeeds only after its handler has returned.
 // - An heir handles nothing, except packets of a sender that the member had not greeted since it
 //   joined.
@@ -332,8 +332,19 @@ private:
             if (is_lost) ++lost_posts[sent.from];
             ++totals[is_lost || sent.error ? "reported" : "arrived"];
         }
-        for (const auto& [run, lost] : lost_posts)
-            expect(lost <= runs_[run].stats().posts_failed, "a lost post was not counted");
+        std::uint64_t left_to_receivers = 0;
+        for (const auto& [run, lost] : lost_posts) {
+            const std::uint64_t uncounted = lost - std::min(lost, runs_[run].stats().posts_failed);
+            const bool is_last_run = std::ranges::find(places_, run, &Place::run) != places_.end();
+            expect(uncounted == 0 || !is_last_run, "a lost post was not counted");
+            left_to_receivers += uncounted;
+        }
+        std::uint64_t dropped_at_stops = 0;
+        for (const Memberlist& node : runs_) {
+            for (const auto& drop : node.stats().drops)
+                dropped_at_stops += drop.reason == "shutting_down" ? drop.count : 0;
+        }
+        expect(left_to_receivers <= dropped_at_stops, "a lost post was counted by neither side");
         for (const Memberlist& node : runs_) totals["repeats"] += node.stats().requests_repeated;
         totals["restarts"] += runs_.size() - places_.size();
     }
