@@ -94,9 +94,9 @@ struct ConsulApi {
 
 /// Keeps services registered for as long as it exists, on a thread of its own. It holds a handle to
 /// the node. Destroying it leaves the entries in the catalog; Serf::leave() removes them. But
-/// nobody can renew a `health_ttl` afterwards, so the destructor makes those services critical,
-/// unless a newer registration has taken over. It waits up to six seconds for Consul, and warns if
-/// it fails.
+/// nobody can renew a `health_ttl` afterwards, so the node's last registration makes those services
+/// critical. It tries that for up to six seconds, and warns if it fails. The destructor waits for
+/// this, except in a callback or on a thread that runs the node's context.
 ///
 /// The node's MetricsSink receives the gauges serf.consul.services and serf.consul.registered,
 /// which is 1 while status() succeeds, and the counter serf.consul.failed_syncs.

@@ -77,6 +77,13 @@ void report_in_turn(const Memberlist& node, std::size_t bytes, std::function<voi
     api::RunningNode::of(node).messenger().waiting_messages().on_layer_event(bytes, std::move(report));
 }
 
+void warn_in_log_of(const Memberlist& node, std::string text) {
+    api::RunningNode& running = api::RunningNode::of(node);
+    running.engine().post([&running, text = std::move(text)](std::error_code refused) {
+        if (!refused) running.log().warn("{error}", {{"error", Error{Errc::remote_error, text}}});
+    });
+}
+
 bool could_hold_up(const Memberlist& node) {
     if (api::RunningNode::of(node).engine().must_not_wait()) return true;
     const std::optional<Executor> given = detail::given_executor(node);

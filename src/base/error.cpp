@@ -104,7 +104,6 @@ bool may_have_been_handled(std::error_code error) noexcept {
         case Errc::invalid_argument:
         case Errc::would_deadlock:
         case Errc::message_too_large:
-        case Errc::not_ready:
         case Errc::unknown_node:
         case Errc::limit_exceeded:
         case Errc::unhandled_topic: return false;

@@ -61,8 +61,11 @@ MEMBERLIST_API void start_leave_for_layer(const Memberlist& node, Duration timeo
 // message does for a slow handler (api/waiting_messages.hpp). For the node's thread.
 MEMBERLIST_API void report_in_turn(const Memberlist& node, std::size_t bytes, std::function<void()> report);
 
+// Writes a warning to the node's own log, unless the node has stopped. Does not block.
+MEMBERLIST_API void warn_in_log_of(const Memberlist& node, std::string text);
+
 // Whether a node could stand still while the calling thread waits: it is in a callback of any node,
-// or runs the executor that `node` got from create_on().
+// or runs the context that `node` got from create_on().
 MEMBERLIST_API bool could_hold_up(const Memberlist& node);
 
 }  // namespace memberlist

@@ -22,8 +22,9 @@ struct LocalService {
 
 // Replaces the services of earlier calls. Any thread may call it. Does not wait for the node.
 MEMBERLIST_API void set_local_services(const Serf& node, std::vector<LocalService> services);
-// Counts the registrations that were made for this node, so that one can tell that it has been
-// replaced.
+// The number of this node's registrations that exist, which they keep up to date.
 MEMBERLIST_API std::atomic<std::uint64_t>& registrations_of(const Serf& node);
+// Returns a handle that does not keep the node running, for a thread that may outlive its owner.
+MEMBERLIST_API Serf borrow(const Serf& node);
 
 }  // namespace memberlist::serf

@@ -32,6 +32,8 @@ struct UpperLayer {
 
     // The member itself has answered us at `address`. Its join event may be reported only later.
     virtual void on_answered(std::string_view /*name*/, const SocketAddress& /*address*/) {}
+    // Each PreviousMember has been found, or tried once. Called at most once.
+    virtual void on_previous_tried() {}
     // Whether this member must not be dialed any more.
     virtual bool has_given_up(std::string_view /*name*/) { return false; }
     // Whether the peer whose push/pull carried `state` remembers a member of our name.

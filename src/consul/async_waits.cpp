@@ -2,16 +2,19 @@
 
 #include <algorithm>
 #include <new>
+#include <utility>
 
 #include "base/layer_calls.hpp"
 
 namespace memberlist::consul {
 
-AsyncWaits::~AsyncWaits() {
-    try {
-        for (const auto& [id, is_over] : open_) node_.cancel(id);
-    } catch (const std::bad_alloc&) {  // The other waits end at their timeouts.
-    }
+void AsyncWaits::cancel_all() noexcept try {
+    std::unique_lock lock(mutex_);
+    is_canceled_ = true;
+    const auto open = std::exchange(open_, {});
+    lock.unlock();
+    for (const auto& [id, is_over] : open) node_.cancel(id);
+} catch (const std::bad_alloc&) {  // The other waits end at their timeouts.
 }
 
 void AsyncWaits::start(const std::shared_ptr<AsyncWaits>& waits, Duration timeout,
@@ -21,6 +24,7 @@ void AsyncWaits::start(const std::shared_ptr<AsyncWaits>& waits, Duration timeou
         if (self == nullptr) return Errc::operation_canceled;
         {
             const std::lock_guard lock(self->mutex_);
+            if (self->is_canceled_) return Errc::operation_canceled;
             self->open_.emplace(operation, is_over);
         }
         if (is_over()) finish_operation(self->node_, operation, Errc::ok);

@@ -14,10 +14,6 @@ namespace memberlist::consul {
 class AsyncWaits {
 public:
     explicit AsyncWaits(Memberlist node) : node_(std::move(node)) {}
-    // Ends the open waits with `operation_canceled`.
-    ~AsyncWaits();
-    AsyncWaits(const AsyncWaits&) = delete;
-    AsyncWaits& operator=(const AsyncWaits&) = delete;
 
     // Opens a wait until `is_over` returns true. `waits` points into the object that owns it, which
     // exists during each call of `is_over`. A `timeout` of zero does not wait.
@@ -25,11 +21,14 @@ public:
                       std::function<bool()> is_over, Completion<> done, OpId id);
     // Ends the waits that are over. Call it after each change, without a lock that `is_over` takes.
     void look();
+    // Ends the open waits, and any later one, with `operation_canceled`.
+    void cancel_all() noexcept;
     const Memberlist& node() const { return node_; }
 
 private:
     Memberlist node_;
-    Mutex mutex_;  // guards the member below
+    Mutex mutex_;  // guards the members below
+    bool is_canceled_ = false;
     std::map<OpId, std::function<bool()>> open_;
 };
 

@@ -63,9 +63,9 @@ void Registrar::end_health_ttls() {
             wanted.service.health == serf::ConsulHealth::critical && has_synced(version_);
         if (!wanted.service.health_ttl || is_known_critical) continue;
         make_critical(wanted, "the program no longer reports its health");
-        owes_last_write_ = true;
+        last_write_.emplace();
     }
-    if (owes_last_write_) ++version_;
+    if (last_write_) ++version_;
 }
 
 void Registrar::stop(TimePoint now) { stopped_at_ = now; }
@@ -75,7 +75,7 @@ void Registrar::stop(TimePoint now) { stopped_at_ = now; }
 // to remove the service again.
 bool Registrar::gives_up(TimePoint now) const {
     if (!stopped_at_) return false;
-    const bool has_work = owes_last_write_ || (pass_ && pass_->has_added);
+    const bool has_work = last_write_.has_value() || (pass_ && pass_->has_added);
     return !has_work || now >= *stopped_at_ + last_pass_time;
 }
 
@@ -91,10 +91,15 @@ Registrar::Step Registrar::next(TimePoint now, const NodeFacts& node) {
             end_pass(now, node);
             continue;
         }
-        if (owes_last_write_) {
+        if (last_write_) {
             // Consul itself takes the services of a node out that has left or is cut off.
-            owes_last_write_ = node.self && !node.is_alone;
-            if (node.self && owes_last_write_) begin_pass(SyncStep::write_health, *node.self);
+            if (!node.self || node.is_alone) {
+                last_write_.reset();
+            } else if (now < last_write_->due) {
+                return WaitUntil{last_write_->due};
+            } else {
+                begin_pass(SyncStep::write_health, *node.self);
+            }
             continue;
         }
         // Without services, the work is done once the old entries are gone.
@@ -104,7 +109,8 @@ Registrar::Step Registrar::next(TimePoint now, const NodeFacts& node) {
         if (step == SyncStep::wait || !node.self) return WaitUntil{next_deadline(now, node)};
         begin_pass(step, *node.self);
     }
-    if (owes_last_write_) end_last_write(Error{Errc::timed_out, "Consul has not answered in time"});
+    if (last_write_) reports_.emplace_back(HealthLeftBehind{last_write_->error});
+    last_write_.reset();
     return Finished{};
 }
 
@@ -189,13 +195,13 @@ void Registrar::on_answer(const Result<Json>& answer) {
 void Registrar::end_pass(TimePoint now, const NodeFacts& node) {
     MEMBERLIST_ASSERT(pass_ && catalog_.next_call() == nullptr);
     const Pass pass = std::exchange(pass_, std::nullopt).value_or(Pass{});
-    if (stopped_at_ && (!owes_last_write_ || pass.version < version_)) return;
+    if (stopped_at_ && (!last_write_ || pass.version < version_)) return;
     Result<void> result = catalog_.result();
     if (pass.kind == SyncStep::write_health && !result) {
         if (node.self) begin_pass(SyncStep::sync, *node.self);
         return;
     }
-    if (stopped_at_) return end_last_write(result);
+    if (stopped_at_) return end_last_write(now, result);
     if (pass.kind == SyncStep::sync) {
         schedule_.on_synced(now, result.has_value());
         const std::vector<std::string>& foreign = catalog_.kept_foreign();
@@ -208,10 +214,10 @@ void Registrar::end_pass(TimePoint now, const NodeFacts& node) {
 }
 
 // `shutting_down` stands for a service that Consul lacks, and that we no longer add.
-void Registrar::end_last_write(const Result<void>& result) {
-    owes_last_write_ = false;
-    if (!result && result.error().code != Errc::shutting_down)
-        reports_.emplace_back(HealthLeftBehind{result.error()});
+void Registrar::end_last_write(TimePoint now, const Result<void>& result) {
+    constexpr std::chrono::milliseconds pause{500};
+    last_write_.reset();
+    if (!result && result.error().code != Errc::shutting_down) last_write_ = {now + pause, result.error()};
 }
 
 void Registrar::on_lack_of_resources(TimePoint now) noexcept {

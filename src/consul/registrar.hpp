@@ -67,7 +67,7 @@ public:
     // waiting for version(), so that the version covers them.
     void hurry_notes(TimePoint now);
     // Makes the services with a `health_ttl` critical, because nobody will keep their time. Call it
-    // just before stop(), which one attempt to write that then outlasts.
+    // just before stop(), which the attempts to write that then outlast for a few seconds.
     void end_health_ttls();
     void stop(TimePoint now);
 
@@ -102,7 +102,7 @@ private:
     void begin_pass(SyncStep kind, const serf::Member& self);
     std::optional<CatalogCall> next_call(const NodeFacts& node);
     void end_pass(TimePoint now, const NodeFacts& node);
-    void end_last_write(const Result<void>& result);
+    void end_last_write(TimePoint now, const Result<void>& result);
     bool may_sync(TimePoint now, const NodeFacts& node);
     TimePoint next_deadline(TimePoint now, const NodeFacts& node) const;
     void set_status(Result<void> status);
@@ -116,7 +116,12 @@ private:
     SyncSchedule schedule_;
     std::optional<Pass> pass_;
     std::optional<TimePoint> stopped_at_;
-    bool owes_last_write_ = false;  // see end_health_ttls()
+    // The write that end_health_ttls() has asked for, until it is done.
+    struct LastWrite {
+        TimePoint due{};
+        Error error = {Errc::timed_out, "Consul has not answered in time"};  // why it is not done
+    };
+    std::optional<LastWrite> last_write_;
     TimePoint last_with_peers_;
     Result<void> status_ =
         Error{Errc::unknown_node, "Consul has not been asked yet, or this node has not joined"};

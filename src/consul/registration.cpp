@@ -1,5 +1,7 @@
 // Implements register_services(): a thread that keeps our services registered in Consul's catalog.
 
+#include <mutex>
+
 #include "base/fork.hpp"
 #include "base/layer_calls.hpp"
 #include "base/local_services.hpp"
@@ -51,15 +53,22 @@ public:
         }
     }
 
-    // Makes run() return.
-    void stop() {
+    // Makes run() return. `is_last`: no other registration of this node keeps its services.
+    void stop(bool is_last) {
+        waits_.cancel_all();
         {
             const std::lock_guard lock(mutex_);
-            if (registrations_of(node_) == number_) registrar_.end_health_ttls();
+            if (is_last) registrar_.end_health_ttls();
             registrar_.stop(now());
             changed_.notify_all();
         }
         client_.wake();
+    }
+
+    // After this call, the application's log is no longer used, so run() may outlive it.
+    void release_log() {
+        const std::lock_guard lock(reporting_);
+        has_log_ = false;
     }
 
     Result<void> status() const {
@@ -156,8 +165,11 @@ private:
         // Set the gauge `serf.consul.registered` to 0 even if we have not contacted Consul yet, so
         // that an alert on that gauge also fires for a node that never joins.
         if (!is_registered) measure(false, 0);
-        for (const Registrar::Report& report : reports)
-            std::visit([this](const auto& any) { on(any); }, report);
+        for (const Registrar::Report& report : reports) {
+            const std::lock_guard reporting(reporting_);
+            if (has_log_ || std::holds_alternative<Registrar::HealthLeftBehind>(report))
+                std::visit([this](const auto& any) { on(any); }, report);
+        }
         if (const auto* call = std::get_if<consul::CatalogCall>(&next)) make(*call);
         if (const auto* wait = std::get_if<Registrar::WaitUntil>(&next)) sleep(wait->deadline, version);
         return !std::holds_alternative<Registrar::Finished>(next);
@@ -214,16 +226,19 @@ private:
     }
 
     void on(const Registrar::HealthLeftBehind& left) const {
-        log_.warn("this registration ends, but its services with a health_ttl may stay passing: {error}",
-                  {{"error", left.error}});
+        std::string text = "a registration has ended, but its services with a health_ttl may stay passing: " +
+                           left.error.message();
+        if (!has_log_) return warn_in_log_of(node(), std::move(text));
+        log_.warn("{error}", {{"error", Error{left.error.code, std::move(text)}}});
     }
 
     const Serf node_;
-    const std::uint64_t number_ = ++registrations_of(node_);
     const std::string name_ = node_.memberlist().local_node().name;
     const std::size_t service_count_;
     consul::ApiClient client_;
     const Logger log_;
+    std::mutex reporting_;  // guards `has_log_`; not our Mutex, for which a fork would wait
+    bool has_log_ = true;
 
     mutable Mutex mutex_;  // guards `registrar_`
     mutable Condition changed_;
@@ -235,18 +250,27 @@ private:
 // Runs a RegistrationLoop on a thread.
 class Registration final : public ConsulRegistration {
 public:
-    explicit Registration(std::shared_ptr<RegistrationLoop> loop) : loop_(std::move(loop)) {}
+    Registration(Serf node, std::shared_ptr<RegistrationLoop> loop)
+        : node_(std::move(node)), loop_(std::move(loop)) {
+        ++registrations_of(node_);
+    }
     Registration(const Registration&) = delete;
     Registration& operator=(const Registration&) = delete;
 
     ~Registration() override {
         if (origin_.has_forked()) {
+            abandon(std::move(node_));
             abandon(std::move(loop_));
             abandon(std::move(thread_));
             return;
         }
-        loop_->stop();
-        thread_.join();
+        loop_->stop(--registrations_of(node_) == 0);
+        if (!could_hold_up(node_.memberlist())) {
+            thread_.join();
+            return;
+        }
+        loop_->release_log();
+        thread_.detach();
     }
 
     Result<void> status() const override {
@@ -274,8 +298,9 @@ public:
 
 private:
     const ForkDetector origin_;
+    Serf node_;  // keeps the node running, which the loop does not
     std::shared_ptr<RegistrationLoop> loop_;
-    std::thread thread_ = start_thread("consul", [loop = loop_.get()] { loop->run(); });
+    std::thread thread_ = start_thread("consul", [loop = loop_] { loop->run(); });
 };
 
 Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
@@ -285,13 +310,13 @@ Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
     if (auto checked = consul::check_services(services); !checked) return checked.error();
     if (auto here = check_process(node.memberlist()); !here) return here.error();
     try {
-        auto client = consul::ApiClient::create(node, api);
+        auto client = consul::ApiClient::create(borrow(node), api);
         if (!client) return client.error();
         Registrar registrar(now(), std::move(services), foreign);
         publish_local_services(node, registrar.services());
-        auto loop = std::make_shared<RegistrationLoop>(node, std::move(registrar), std::move(*client),
+        auto loop = std::make_shared<RegistrationLoop>(borrow(node), std::move(registrar), std::move(*client),
                                                        std::move(log));
-        return std::unique_ptr<ConsulRegistration>(std::make_unique<Registration>(std::move(loop)));
+        return std::unique_ptr<ConsulRegistration>(std::make_unique<Registration>(node, std::move(loop)));
     } catch (const std::system_error& lack) {  // no thread could be started
         return Error{lack.code()};
     }

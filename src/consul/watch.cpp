@@ -37,6 +37,7 @@ public:
     }
 
     void stop() {
+        waits_.cancel_all();
         const std::lock_guard lock(mutex_);
         is_stopped_ = true;
         changed_.notify_all();

@@ -3,7 +3,6 @@
 #include <asio/any_io_executor.hpp>
 #include <asio/basic_stream_socket.hpp>
 #include <asio/basic_waitable_timer.hpp>
-#include <asio/dispatch.hpp>
 #include <asio/executor_work_guard.hpp>
 #include <asio/generic/basic_endpoint.hpp>
 #include <asio/io_context.hpp>

@@ -75,6 +75,7 @@ CoreConfig core_config(const Config& config, Rng secret) {
     core.gossip_bytes_max = gossip_bytes_max(config.node);
     core.is_consul_client = config.is_consul_client;
     core.has_seeds = !config.node.seeds.empty();
+    core.requires_node_names = config.node.require_node_names;
     core.keeps_snapshot = !config.snapshot.empty();
     core.has_metrics = config.node.metrics != nullptr;
     core.queue_check_interval = config.node.queue_check_interval;

@@ -1,4 +1,4 @@
-#include "serf/key_answers.hpp"
+#include "serf/rpc/key_answers.hpp"
 
 #include <array>
 #include <map>
@@ -68,10 +68,11 @@ Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key)
     RunningSerf& serf = RunningSerf::of(node);
     const auto silent = std::make_shared<std::set<std::string>>();
     const auto note_members = [&serf, step, silent]() -> Result<void> {
-        const Contact contact = serf.look([](const Core& core) { return core.context().contact; });
-        if (step != KeyStep::list && contact != Contact::made && !serf.node().is_ready())
-            return Error{Errc::not_ready,
-                         "this node has joined none of its seeds, so the change would reach nobody"};
+        if (step != KeyStep::list && serf.misses_its_cluster())
+            return Error{
+                Errc::not_ready,
+                "this node has reached none of its seeds or previous members, so a change of keys would "
+                "cut it off; join one of them first"};
         for (Node member : serf.node().snapshot().copies()) silent->insert(std::move(member.name));
         return {};
     };

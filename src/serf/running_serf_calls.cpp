@@ -1,4 +1,5 @@
 // The part of RunningSerf that carries out the application's calls.
+#include <tuple>
 #include <utility>
 
 #include "base/leave_error.hpp"
@@ -79,19 +80,18 @@ void RunningSerf::on_intent_sent(const IntentSent& intent) {
     finish_operation(*node_, removal, intent.is_complete ? Errc::ok : Errc::timed_out);
 }
 
-// --- tags ----------------------------------------------------------------------------------------
-
-OpId RunningSerf::start_set_tags(Tags tags, Completion<> done, OpId id) {
-    const auto set = with_core([&](Core& core, TimePoint) { return core.set_tags(std::move(tags)); });
-    if (set) return node_->start_update_metadata(config().broadcast_timeout, std::move(done), id);
-    return refuse_operation(*node_, id, set.error(), std::move(done));
-}
-
 // --- queries -------------------------------------------------------------------------------------
 
 // The application can see that the node is ready before we are told. Needs the lock.
 void RunningSerf::note_if_ready(TimePoint now) {
-    if (node_->is_ready()) core_.on_contact(now, Contact::made);
+    if (config().has_seeds && node_->is_ready()) core_.on_contact(now, Contact::made);
+}
+
+bool RunningSerf::misses_its_cluster() {
+    return with_core([this](Core& core, TimePoint now) {
+        note_if_ready(now);
+        return core.misses_its_cluster();
+    });
 }
 
 Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView payload,
@@ -100,7 +100,8 @@ Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView p
     return with_core([&](Core& core, TimePoint now) -> Result<StartedQuery> {
         if (pending_.is_closed()) return Errc::shutting_down;
         note_if_ready(now);
-        if (core.is_seeking()) return Errc::not_ready;
+        // Without seeds, the application has no way to wait until this would succeed.
+        if (core.is_seeking() && config().has_seeds) return Errc::not_ready;
         auto query = core.ask(now, name, payload, options);
         if (query) pending_.add(query->id, std::move(on_reply));
         return query;
@@ -127,9 +128,8 @@ Result<void> RunningSerf::ask_after_seeds(OpId operation, PendingCalls::Unasked 
 }
 
 void RunningSerf::forget_unasked(OpId operation) {
-    std::unique_lock lock(mutex_);
-    const auto destroyed_without_lock = pending_.take_unasked(operation);
-    lock.unlock();
+    // The result is destroyed without the lock.
+    std::ignore = with_core([&](Core&, TimePoint) { return pending_.take_unasked(operation); });
 }
 
 // Deferred, because a node that is its own only seed reports that failure before it is ready.

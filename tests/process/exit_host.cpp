@@ -184,7 +184,8 @@ private:
         if (keyring_)
             require(keyring_->replace(std::array{second_key(), first_key()}).has_value(), "new key");
         await_messages();
-        require(node_->join(setting("SEED")).has_value(), "it exchanges its state over a stream");
+        require((serf_ ? serf_->join({setting("SEED")}) : node_->join(setting("SEED"))).has_value(),
+                "it exchanges its state over a stream");
         if (!watch_ || (kind_is("https") && outlives_tls())) return;
         require(test::eventually(
                     [this, last = watch_->instances()->list] { return watch_->instances()->list != last; }),

@@ -155,14 +155,12 @@ public:
         return std::make_shared<AsioScheduler>(
             io::prefer(executor_, io::execution::outstanding_work.untracked));
     }
-    // A polymorphic executor cannot be asked, but dispatch() runs a function at once only on such a
-    // thread.
+    // A polymorphic executor cannot be asked, and a strand would answer only for itself. So this
+    // asks the service that runs an io_context or a thread_pool.
     bool is_running_in_this_thread() const override {
-        const auto has_run_here = std::make_shared<bool>(false);
-        io::dispatch(executor_, [has_run_here, caller = std::this_thread::get_id()] {
-            if (std::this_thread::get_id() == caller) *has_run_here = true;
-        });
-        return *has_run_here;
+        using Runner = io::detail::io_context_impl;
+        io::execution_context& context = io::query(executor_, io::execution::context);
+        return io::has_service<Runner>(context) && io::use_service<Runner>(context).can_dispatch();
     }
 
     void post(Task task) const override { io::post(executor_, std::move(task)); }

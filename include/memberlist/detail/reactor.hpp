@@ -12,7 +12,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <thread>
 
 #include "memberlist/completion.hpp"
 
@@ -104,7 +103,7 @@ public:
     virtual const void* native(AsioKind kind) const = 0;
     // Returns the same executor, in a form that does not count as work of its context.
     virtual std::shared_ptr<const Scheduler> untracked() const = 0;
-    // Whether the calling thread is running work of the executor.
+    // Whether the calling thread is running the executor's context.
     virtual bool is_running_in_this_thread() const = 0;
 
     // --- for a StandInExecutor, which lets another Asio use this executor ---

@@ -41,12 +41,13 @@ struct SaveCollectedKeys {};
 using Task = std::variant<Reap, EndIntent, EndQuery, FlushMembers, FlushUserEvents, ContinueMerge,
                           MeasureQueues, SaveCollectedKeys>;
 
-// How far this node has got with its seeds. Its own events and queries wait while it is `seeking`,
-// just as a Go program waits in Join.
+// How far this node has got with its seeds or, if it has none, with the living members of its
+// snapshot. Its own events and queries wait while it is `seeking`, just as a Go program waits in
+// Join.
 enum class Contact : std::uint8_t {
-    seeking,  // the first attempt to join the seeds is under way
-    failed,   // each seed has failed, and the node is not ready
-    made,     // the node is ready, or has no seeds
+    seeking,  // the first attempt to join them is under way
+    failed,   // each has failed
+    made,     // the node has joined or founded its cluster, or seeks none
 };
 
 struct Context {

@@ -54,6 +54,12 @@ void Core::start(TimePoint now) {
         context_.schedule.emplace(now + queue_check_interval, MeasureQueues{});
 }
 
+std::vector<SnapshotMember> Core::remember(const Snapshot& last_run) {
+    context_.previous = PreviousMembers(last_run, context_.config.name);
+    if (context_.previous.has_living()) context_.contact = Contact::seeking;
+    return context_.previous.in_dialing_order(context_.rng);
+}
+
 // --- messages ------------------------------------------------------------------------------------
 
 void Core::on_message(TimePoint now, BytesView message, const SocketAddress& from) {
@@ -152,6 +158,12 @@ void Core::on_contact(TimePoint now, Contact contact) {
     if (context_.contact == Contact::seeking) context_.outputs.push_back(SeekingOver{});
     context_.contact = contact;
     release_events(now);
+}
+
+// Without seeds, memberlist is ready at once. We are once we know the cluster's clocks and a peer.
+void Core::note_if_rejoined(TimePoint now) {
+    if (!context_.config.has_seeds && exchange_.has_had_state() && context_.has_peers())
+        on_contact(now, Contact::made);
 }
 
 // --- queries -------------------------------------------------------------------------------------

@@ -30,10 +30,7 @@ public:
     void start(TimePoint now);
     // Takes over the members in the snapshot of our previous process, and returns them in the order
     // in which to dial them.
-    std::vector<SnapshotMember> remember(const Snapshot& last_run) {
-        context_.previous = PreviousMembers(last_run, context_.config.name);
-        return context_.previous.in_dialing_order(context_.rng);
-    }
+    std::vector<SnapshotMember> remember(const Snapshot& last_run);
     bool has_outputs() const { return !context_.outputs.empty(); }
     // Returns the outputs, with the user events and queries sorted by Lamport time. To get a whole
     // packet sorted, call it only after the packet's last message.
@@ -42,7 +39,10 @@ public:
     std::optional<TimePoint> next_deadline() const;
 
     // --- what memberlist reports ---
-    void on_joined(TimePoint now, const Node& node) { membership_.on_joined(now, node); }
+    void on_joined(TimePoint now, const Node& node) {
+        membership_.on_joined(now, node);
+        note_if_rejoined(now);
+    }
     void on_updated(TimePoint now, const Node& node) { membership_.on_updated(now, node); }
     void on_gone(TimePoint now, const Node& node) {
         // If memberlist has learned of this leave from a push/pull, Serf's part of that push/pull
@@ -69,6 +69,7 @@ public:
     Bytes state() const { return exchange_.encode(); }
     void merge_state(TimePoint now, BytesView state, OldEvents old_events) {
         exchange_.merge(now, state, old_events);
+        note_if_rejoined(now);
     }
     std::vector<Bytes> broadcasts(TimePoint now, std::size_t overhead, std::size_t limit) {
         release_events(now);
@@ -119,6 +120,11 @@ public:
     bool has_begun_to_leave() const { return leave_.has_begun(); }
     // Whether a query would go out before we know the cluster. A node that has left seeks no more.
     bool is_seeking() const { return context_.contact == Contact::seeking && !leave_.is_over(); }
+    // Whether we know of a cluster, by our seeds or our snapshot, that we have not reached.
+    bool misses_its_cluster() const {
+        return context_.contact != Contact::made &&
+               (context_.config.has_seeds || context_.previous.has_living());
+    }
     std::size_t unsent_events() const { return outbox_.size(); }
     bool has_gossip() const { return !context_.broadcasts.empty() || (outbox_.size() > 0 && !is_seeking()); }
     const Context& context() const { return context_; }
@@ -141,6 +147,7 @@ private:
     void relay(TimePoint now, BytesView message);
     void perform(TimePoint now, const Task& task);
     void release_events(TimePoint now);
+    void note_if_rejoined(TimePoint now);
     void measure_queues();
     LamportTime event_time_to_note() const;
     bool is_clock_unnoted() const;

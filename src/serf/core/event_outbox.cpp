@@ -36,18 +36,27 @@ Result<void> EventOutbox::add(std::string_view name, BytesView payload, bool coa
 }
 
 void EventOutbox::release(TimePoint now) {
-    for (; !waiting_.empty() && has_room(now); waiting_.pop_front()) {
-        const UserEventMessage event = waiting_.front().at(context_.event_clock.now());
-        context_.broadcasts.queue_event(encode_message(MessageType::user_event, event));
-        context_.event_clock.tick();
-        events_.on_event(now, event);
-    }
+    while (!waiting_.empty() && has_room(now)) send_oldest(now);
+}
+
+void EventOutbox::release_for_hand_over(TimePoint now) {
+    if (context_.contact == Contact::seeking) return;
+    while (!waiting_.empty() && context_.broadcasts.events() < CoreLimits::history_slots) send_oldest(now);
+}
+
+void EventOutbox::send_oldest(TimePoint now) {
+    const UserEventMessage event = waiting_.front().at(context_.event_clock.now());
+    context_.broadcasts.queue_event(encode_message(MessageType::user_event, event));
+    context_.event_clock.tick();
+    events_.on_event(now, event);
+    waiting_.pop_front();
 }
 
 // The queue also holds the events that we pass on, so several senders share the cluster's pace. One
 // event per round goes in any case, because a Go member may keep the queue full for good.
 bool EventOutbox::has_room(TimePoint now) {
-    constexpr std::size_t queued_max = CoreLimits::history_slots / 4;
+    // A longer queue is no faster, and the members then pass on too few copies of each event.
+    constexpr std::size_t queued_max = 64;
     if (context_.contact == Contact::seeking) return false;
     return context_.broadcasts.events() < queued_max || !context_.has_peers() || beside_full_queue_.take(now);
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <deque>
+#include <utility>
 
 #include "serf/core/user_events.hpp"
 
@@ -22,6 +23,11 @@ public:
     Result<void> add(std::string_view name, BytesView payload, bool coalesce);
     // Gossips the events that may go now, and handles them on this node, too.
     void release(TimePoint now);
+    // For a node that is about to leave: also sends as many further events as its state can hold,
+    // which it hands over to other members.
+    void release_for_hand_over(TimePoint now);
+    // Forgets the events that wait, and returns their number.
+    std::size_t give_up() { return std::exchange(waiting_, {}).size(); }
     std::size_t size() const { return waiting_.size(); }
 
 private:
@@ -34,6 +40,7 @@ private:
     };
 
     bool has_room(TimePoint now);
+    void send_oldest(TimePoint now);
 
     Context& context_;
     UserEvents& events_;

@@ -37,7 +37,8 @@ public:
     }
 
 private:
-    TimePoint paid_at_ = TimePoint::min();  // when the searches so far will have had only their share
+    // The time at which the searches so far will have had only their share.
+    TimePoint paid_at_ = TimePoint::min();
 };
 
 // Returns a key for caching the result of pass_tag_filters(): equal keys mean equal results.

@@ -55,11 +55,7 @@ LimitText text_of_limit(Limit limit, const CoreConfig& config) {
                 "listed only the keys that fit into # bytes; raise query_response_bytes_max "
                 "(--query-response-size)",
                 config.query_response_bytes_max};
-        case Limit::matching_time:
-            return {
-                "skipped a query or event: its filters would exceed the limit of # ms for a query, or a "
-                "tenth of the time",
-                L::matching_time_per_query / 1'000};
+        case Limit::matching_time: return {"skipped a query or event: its filters would take too much time"};
         case Limit::invalid_expression: return {"skipped a query or event whose filter is invalid"};
         case Limit::costly_expression:
             return {

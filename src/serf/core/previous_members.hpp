@@ -24,6 +24,8 @@ public:
     // the living come before the failed. Apart from that, the order is random.
     std::vector<SnapshotMember> in_dialing_order(Rng& rng) const;
     bool contains(std::string_view name) const { return members_.contains(name); }
+    // Whether one of them had not failed before our restart.
+    bool has_living() const;
     // Returns false if there was no such member.
     bool remove(std::string_view name);
     // Call it whenever another node becomes a member. The first call returns the snapshot lines

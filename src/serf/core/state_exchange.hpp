@@ -39,6 +39,7 @@ public:
     Bytes encode() const;
     // Queues the state that a peer has sent in a push/pull; advance() merges it later.
     void merge(TimePoint now, BytesView state, OldEvents old_events);
+    bool has_had_state() const { return last_merge_ > 0; }
     // Does one step of merging the queued states, and schedules ContinueMerge if work remains.
     void advance(TimePoint now);
     // Does the first step of merging the next queued state now, unless that step has been done.

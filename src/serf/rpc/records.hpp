@@ -6,9 +6,9 @@
 
 #include "serf/coordinate.hpp"
 #include "serf/event.hpp"
-#include "serf/key_answers.hpp"
 #include "serf/query.hpp"
 #include "serf/rpc/codec.hpp"
+#include "serf/rpc/key_answers.hpp"
 
 namespace memberlist::serf::rpc {
 

@@ -155,8 +155,7 @@ TEST_CASE_METHOD(Pair, "a joining node gets old user events only if it asks for 
     const bool replay = GENERATE(false, true);
     serf::EventChannel carols;
     serf::Serf carol = start(config_of("carol"), carols);
-    REQUIRE(
-        (replay ? carol.join({"alice"}, memberlist::no_timeout, serf::Replay::all) : carol.join({"alice"})));
+    REQUIRE(carol.join({"alice"}, memberlist::no_timeout, replay ? serf::Replay::all : serf::Replay::none));
 
     serf::EventChannel daves;
     serf::Config config = config_of("dave");

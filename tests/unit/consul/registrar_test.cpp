@@ -366,6 +366,13 @@ TEST_CASE("a registration that ends makes its services with a time to live criti
         CHECK_FALSE(run.registrar.gives_up(run.now + 5s));
         run.registrar.on_answer(run.consul.answer(write));
     }
+    SECTION("after a short outage") {
+        run.is_down = true;
+        stop();
+        run.run_for(2s);
+        run.is_down = false;
+        run.run_for(1s);
+    }
     SECTION("if the write of that state had failed") {
         run.is_down = true;
         run.report(critical, "");
@@ -385,7 +392,7 @@ TEST_CASE("a registration that cannot write its end says so, and does not hang")
     run.registrar.stop(run.now);
     SECTION("Consul refuses") { run.is_down = true; }
     SECTION("Consul is silent") { run.now += 6s; }
-    run.run_for(0s);
+    run.run_for(6s);
     CHECK(run.is_finished());
     CHECK(run.count_reports<Registrar::HealthLeftBehind>() == 1);
 }

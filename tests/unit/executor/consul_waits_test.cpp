@@ -1,6 +1,7 @@
 // Waiting for Consul never stops a node.
 #include <asio/bind_cancellation_slot.hpp>
 #include <asio/cancellation_signal.hpp>
+#include <asio/strand.hpp>
 
 #include "consul/async_waits.hpp"
 #include "serf/asio.hpp"
@@ -49,6 +50,20 @@ TEST_CASE_METHOD(Client,
     server.poll();
     CHECK(errors == std::vector<std::error_code>{Errc::would_deadlock, Errc::would_deadlock, Errc::timed_out,
                                                  Errc::timed_out});
+}
+
+TEST_CASE_METHOD(Client, "a wait for Consul fails on the context of a node that runs on a busy strand") {
+    const auto on_strand =
+        std::bind_front(Memberlist::create_on, Executor(asio::make_strand(server.context)));
+    serf::Serf other = serf::Serf::create(config(), on_strand).value();
+    const auto watch = serf::watch_service(other, {.name = "db"}, api, nullptr).value();
+    std::error_code error;
+    asio::post(server.context, [&] {
+        REQUIRE(other.user_event("work"));
+        error = watch->wait_until_known(1s).error().code;
+    });
+    server.poll();
+    CHECK(error == Errc::would_deadlock);
 }
 
 TEST_CASE_METHOD(Client, "a thread that does not run the node's context may wait for Consul") {

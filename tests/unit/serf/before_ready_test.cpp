@@ -1,6 +1,7 @@
 // Calls of a node that has not joined its seeds yet.
 #include "serf/core/config.hpp"
 #include "unit/serf/serf_cluster.hpp"
+#include "unit/serf/snapshot_folder.hpp"
 
 namespace memberlist::serf::before_ready_test {
 
@@ -13,8 +14,9 @@ struct OldCluster {
         }
         network.run_for(1min);
     }
-    TestNode start(const std::string& name, std::vector<std::string> seeds) {
+    TestNode start(const std::string& name, std::vector<std::string> seeds, std::string snapshot = {}) {
         Config config = named(name);
+        config.snapshot = std::move(snapshot);
         config.node.secret_key = Bytes(16, 1);
         config.node.seeds = std::move(seeds);
         return create(network, config);
@@ -59,6 +61,32 @@ TEST_CASE_METHOD(OldCluster, "once each seed has failed, events and queries go o
     CHECK(job.notes->events.size() == 1);
     REQUIRE(job.serf.join({"a"}));
     CHECK(job.serf.install_key(Bytes(16, 2)).value().members == 3);
+}
+
+TEST_CASE_METHOD(OldCluster, "a node without seeds waits in the same way for the members of its snapshot") {
+    const SnapshotFolder folder;
+    folder.write("alive: a " + a.serf.local_member().address.to_string() + "\n");
+    TestNode again = start("again", {}, folder.path());
+    SECTION("events") {
+        for (int i = 0; i < 1'000; ++i) REQUIRE(again.serf.user_event("hello"));
+        network.run_for(1min);
+        CHECK(std::ranges::count(b.notes->events, "hello ") >= 990);
+    }
+    SECTION("a query") { CHECK(again.serf.query("load", {}, {.wants_acks = true}).value().acks.size() == 3); }
+    SECTION("a key") { CHECK(again.serf.install_key(Bytes(16, 2)).value().members == 3); }
+    SECTION("start_query() does not fail") { CHECK(again.serf.start_query("load", {}, {}, nullptr)); }
+}
+
+TEST_CASE_METHOD(OldCluster,
+                 "a node whose previous members are gone changes its keys only once it has removed them") {
+    const SnapshotFolder folder;
+    folder.write("alive: gone 10.9.9.9:7946\n");
+    TestNode again = start("again", {}, folder.path());
+    REQUIRE(again.serf.user_event("hello"));
+    CHECK(again.serf.install_key(Bytes(16, 2)).error().code == Errc::not_ready);
+    CHECK(again.notes->events.size() == 1);
+    REQUIRE(again.serf.remove_failed_node("gone"));
+    CHECK(again.serf.install_key(Bytes(16, 2)));
 }
 
 TEST_CASE_METHOD(OldCluster, "a node that is its own only seed can change its keys at once") {

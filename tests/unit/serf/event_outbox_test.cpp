@@ -76,7 +76,7 @@ TEST_CASE("events are not coalesced unless the sender asks for it") {
 TEST_CASE("a leave first sends the events that wait") {
     Network network;
     auto nodes = cluster(network, 3);
-    send_jobs(nodes[0], 400);
+    send_jobs(nodes[0], 400, GENERATE(0U, 400U));
     CHECK(nodes[0].serf.leave());
     nodes[0].serf.shutdown();
     network.run_for(2min);
@@ -93,6 +93,7 @@ TEST_CASE("a leave with too many events leaves in time, and fails, also when it 
     CHECK(error.code == Errc::timed_out);
     CHECK_THAT(error.detail, Catch::Matches("the node has left, but has given up [0-9]{4} user events"));
     CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
+    CHECK(nodes[0].serf.stats().queued_events <= 600);
     network.run_for(5s);
     CHECK(nodes[0].serf.leave().error().detail == error.detail);
 }

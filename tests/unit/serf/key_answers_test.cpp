@@ -1,5 +1,5 @@
 // A change of keys succeeds only if every member has made it.
-#include "serf/key_answers.hpp"
+#include "serf/rpc/key_answers.hpp"
 
 #include "unit/serf/serf_cluster.hpp"
 
@@ -14,7 +14,6 @@ struct KeyedCluster {
         Config config = named(name);
         config.node.secret_key = Bytes(16, 1);
         config.node.seeds = {"a"};
-        config.node.retransmit_mult = 12;  // so that gossip misses nobody
         nodes.push_back(create(network, config).serf);
     }
 
@@ -29,12 +28,11 @@ TEST_CASE_METHOD(KeyedCluster, "a change of keys fails, and names the members th
         CHECK(error.code == Errc::no_response);
         CHECK(error.detail == "install-key is incomplete: 2 of 3 members reported success; no answer from c");
     }
-    SECTION("another refuses") {
-        REQUIRE(nodes[0].memberlist().keyring()->add(Bytes(16, 2)));
+    SECTION("the others refuse") {
         const Error error = nodes[0].use_key(Bytes(16, 2)).error();
         CHECK(error.code == Errc::remote_error);
         CHECK(error.detail ==
-              "use-key is incomplete: 1 of 3 members reported success; refused by b: requested "
+              "use-key is incomplete: 0 of 3 members reported success; refused by a, b: requested "
               "key is not in the keyring; no answer from c");
     }
     SECTION("a list only shows it") { CHECK_FALSE(nodes[0].list_keys().value().is_complete()); }

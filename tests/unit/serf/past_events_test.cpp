@@ -74,6 +74,18 @@ TEST_CASE(
     CHECK(again.notes->events == (asks == 0 ? Events{"job new"} : Events{"job old", "job new"}));
 }
 
+TEST_CASE("a founder loses no event of a member when another one joins it again") {
+    Network network;
+    auto nodes = cluster(network, 3);
+    network.partition({"n0"});
+    REQUIRE(nodes[1].serf.user_event("job", as_bytes("live")));
+    REQUIRE(network.run_until([&] { return !nodes[2].notes->events.empty(); }, 2s));
+    network.heal();
+    REQUIRE(nodes[2].serf.join({"n0"}));
+    network.run_for(1min);
+    CHECK(nodes[0].notes->events == Events{"job live"});
+}
+
 TEST_CASE("what the application's own join has skipped stays skipped") {
     Network network;
     auto nodes = cluster(network, 2);

@@ -9,7 +9,7 @@
 #include "agent/system/wiped.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
-#include "serf/key_answers.hpp"
+#include "serf/rpc/key_answers.hpp"
 #include "status/name_text.hpp"
 #include "text/text_codec.hpp"
 #include "text/text_fields.hpp"
