@@ -49,7 +49,7 @@ auto async_leave(const Serf& node, Duration timeout, Token&& token) {
 // Serf::set_tags().
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_set_tags(const Serf& node, Tags tags, Token&& token) {
-    const auto start = [](Memberlist&, Serf serf, Tags given, auto done, OpId id) {
+    const auto start = [](Memberlist&, Serf serf, auto given, auto done, OpId id) {
         serf.start_set_tags(std::move(given), std::move(done), id);
     };
     return detail::MEMBERLIST_ASIO::initiate<>(node.memberlist(), std::forward<Token>(token), start, node,

@@ -24,7 +24,7 @@ Result<endpoint::Finish> wait_for(RunningNode& node, std::string_view alternativ
 
 // Like wait_for(), for a join. If the caller gives up, it gets the summary of what has been joined
 // so far, and a join that has not begun by then is dropped.
-Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Join join, JoinHooks hooks = {});
+Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Join join, const JoinHooks& hooks = {});
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Rejoin rejoin);
 
 // Implements Memberlist::send_reliable(), on the calling thread if the engine has a DirectSender.

@@ -58,9 +58,8 @@ void finish_operation(const Memberlist& node, OpId id, Error outcome) {
 }
 
 Result<JoinSummary> join_for_layer(const Memberlist& node, std::vector<std::string> seeds, Duration timeout,
-                                   JoinHooks hooks) {
-    return api::wait_for_join(api::RunningNode::of(node), endpoint::Join{std::move(seeds), timeout},
-                              std::move(hooks));
+                                   const JoinHooks& hooks) {
+    return api::wait_for_join(api::RunningNode::of(node), endpoint::Join{std::move(seeds), timeout}, hooks);
 }
 
 OpId start_join_for_layer(const Memberlist& node, std::vector<std::string> seeds, Duration timeout,

@@ -51,7 +51,7 @@ struct JoinHooks {
 // Memberlist's join(), start_join() and start_leave(), which refuse the application once a layer is
 // attached.
 MEMBERLIST_API Result<JoinSummary> join_for_layer(const Memberlist& node, std::vector<std::string> seeds,
-                                                  Duration timeout, JoinHooks hooks);
+                                                  Duration timeout, const JoinHooks& hooks);
 MEMBERLIST_API OpId start_join_for_layer(const Memberlist& node, std::vector<std::string> seeds,
                                          Duration timeout, JoinHooks hooks, Completion<JoinSummary> done,
                                          OpId id = {});

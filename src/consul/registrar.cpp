@@ -63,7 +63,7 @@ void Registrar::end_health_ttls() {
             wanted.service.health == serf::ConsulHealth::critical && has_synced(version_);
         if (!wanted.service.health_ttl || is_known_critical) continue;
         make_critical(wanted, "the program no longer reports its health");
-        last_write_.emplace();
+        last_write_ = LastWrite{};
     }
     if (last_write_) ++version_;
 }
@@ -217,7 +217,8 @@ void Registrar::end_pass(TimePoint now, const NodeFacts& node) {
 void Registrar::end_last_write(TimePoint now, const Result<void>& result) {
     constexpr std::chrono::milliseconds pause{500};
     last_write_.reset();
-    if (!result && result.error().code != Errc::shutting_down) last_write_ = {now + pause, result.error()};
+    if (!result && result.error().code != Errc::shutting_down)
+        last_write_ = LastWrite{now + pause, result.error()};
 }
 
 void Registrar::on_lack_of_resources(TimePoint now) noexcept {
