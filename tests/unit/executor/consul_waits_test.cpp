@@ -120,6 +120,39 @@ TEST_CASE_METHOD(Client, "an async_ wait succeeds when its condition holds, at t
     CHECK((outcome && !*outcome));
 }
 
+TEST_CASE_METHOD(Client,
+                 "only the last registration writes its end, and the node's context does not wait for that") {
+    std::vector<std::string> node_log;
+    serf::Config logging = config();
+    logging.node.name = "b";
+    logging.tags["id"].back() = '2';
+    logging.node.seeds = {node.local_member().address.to_string()};
+    logging.node.log_level = LogLevel::warn;
+    logging.node.log = [&](const LogRecord& record) { node_log.push_back(render(record)); };
+    serf::Serf other = server.create(logging);
+    const serf::ConsulApi closed{.address = SilentListener().address()};
+    std::atomic<int> lines = 0;
+    const auto start = [&] {
+        return serf::register_services(other, {{.name = "web", .port = 80, .health_ttl = 1h}}, closed,
+                                       [&](const LogRecord&) { ++lines; })
+            .value();
+    };
+    auto older = start();
+    auto newer = start();
+    run_until([&] { return lines == 2; });
+
+    older.reset();
+    CHECK(lines == 2);
+    asio::post(server.context, [&] { newer.reset(); });
+    const auto is_warning = [](const std::string& line) {
+        return line.starts_with("a registration has ended");
+    };
+    run_until([&] { return lines > 2 || std::ranges::any_of(node_log, is_warning); });
+    CHECK(lines == 2);
+    other.shutdown();
+    server.poll();
+}
+
 TEST_CASE("the async_ waits work with a mock") {
     struct Mock : serf::ConsulRegistration {
         Result<void> status() const override { return Errc::remote_error; }

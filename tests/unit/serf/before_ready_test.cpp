@@ -103,6 +103,23 @@ TEST_CASE_METHOD(OldCluster, "a query that is canceled while it waits for the se
     CHECK(a.notes->queries.back().name == "old");
 }
 
+TEST_CASE("a leave ends the wait of a query for seeds that never answer") {
+    Network network;
+    const TestNode seed = create(network, named("seed"));
+    Config config = named("job");
+    config.node.seeds = {"seed"};
+    config.node.tcp_timeout = 10min;
+    network.partition({"seed"});
+    TestNode job = create(network, config);
+    bool has_ended = false;
+    job.serf.start_query("load", {}, {}, [&](std::error_code, const QueryReplies&) { has_ended = true; }, {});
+    network.run_for(10s);
+    REQUIRE_FALSE(has_ended);
+    REQUIRE(job.serf.leave());
+    network.run_for(10s);
+    CHECK(has_ended);
+}
+
 TEST_CASE_METHOD(OldCluster, "only so many queries wait for the seeds") {
     TestNode job = start("job", {"a"});
     std::size_t refused = 0;

@@ -98,6 +98,17 @@ TEST_CASE("a leave with too many events leaves in time, and fails, also when it 
     CHECK(nodes[0].serf.leave().error().detail == error.detail);
 }
 
+TEST_CASE("a node refuses a join already while its leave sends the events that wait") {
+    Network network;
+    auto nodes = cluster(network, 2);
+    send_jobs(nodes[0], 10'000);
+    nodes[0].serf.start_leave({});
+    network.run_for(1s);
+    REQUIRE(status_of(nodes[1], "n0") == MemberStatus::alive);
+    const auto joined = nodes[0].serf.join({"n1"});
+    CHECK((!joined && joined.error().code == Errc::shutting_down));
+}
+
 TEST_CASE("a shutdown warns of the events that it drops") {
     Names warnings;
     Network network;

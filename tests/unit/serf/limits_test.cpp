@@ -297,6 +297,19 @@ TEST_CASE("a full queue of gossip is reported, and that of intents has room for 
     CHECK(lines_logged(f) == Names{"a queue of gossip is full; dropped the message that was due last"});
 }
 
+TEST_CASE("the oldest query that waits for an answer makes room for a new one") {
+    Fixture f;
+    const auto answer = [&](std::uint32_t number) {
+        const QueryMessage query = query_number(number, "load", number);
+        return f.core->respond(f.now, {.time = query.time, .id = query.id}, {}).has_value();
+    };
+    constexpr std::uint32_t queries = CoreLimits::open_queries + 2;
+    for (std::uint32_t number = 1; number <= queries; ++number)
+        f.receive(MessageType::query, query_number(number, "load", number));
+    CHECK_FALSE(answer(2));
+    for (const std::uint32_t number : {3U, queries - 1, queries}) CHECK(answer(number));
+}
+
 TEST_CASE("a query that is given up because too many wait for an answer is reported") {
     Fixture f;
     for (std::uint32_t id = 0; id <= 1'024; ++id)
