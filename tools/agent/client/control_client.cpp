@@ -85,7 +85,7 @@ Result<int> send_request(const AgentAddress& agent, const Command& command, cons
     const auto socket = connect_over_tcp(agent.http);
     if (!socket) return socket.error();
     // The connection is not encrypted, so send the bearer token only with commands that require it.
-    const std::string token = command.changes || command.is_private ? agent.token : "";
+    const std::string token = command.open_to == Readers::everybody ? "" : agent.token;
     auto status = ask_agent_on({*socket, agent.http, agent.http, token}, method, target, body, on_part);
     if (!status && command.follow == nullptr) status.error().detail += "; is this the port of its --http?";
     return status;

@@ -65,14 +65,6 @@ const Command* find_command(std::string_view name) {
     return found == commands().end() ? nullptr : &*found;
 }
 
-bool is_private_path(std::string_view path) {
-    return std::any_of(commands().begin(), commands().end(), [&](const Command& command) {
-        if (!command.is_private) return false;
-        const std::vector<std::string> paths = command.paths();
-        return std::find(paths.begin(), paths.end(), path) != paths.end();
-    });
-}
-
 std::string help_with(Needs needs, std::string_view help) {
     if (needs != Needs::serf) return std::string(help);
     return std::string("With --serf: ") + static_cast<char>(std::tolower(help.front())) +

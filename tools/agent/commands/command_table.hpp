@@ -20,6 +20,13 @@ namespace rpc = serf::rpc;
 
 enum class Needs { nothing, agent, serf };
 
+// Who may read a path of --http without giving a token.
+enum class Readers {
+    nobody,
+    this_host,  ///< What the status page shows: clients on this host, if the agent has no token.
+    everybody,  ///< Probes and counters, which have nothing of the cluster's contents.
+};
+
 // How an argument is written on the command line.
 enum class Arg {
     required,
@@ -91,10 +98,10 @@ struct Command {
     Needs needs = Needs::agent;
 
     // --- in the agent ---
-    /// Whether the command changes something. It then uses POST instead of GET, and needs
-    /// permission over TCP.
+    /// Whether the command changes something. It then uses POST instead of GET, and needs the
+    /// token over TCP.
     bool changes = false;
-    bool is_private = false;  ///< Whether the command needs permission although it changes nothing.
+    Readers open_to = Readers::nobody;  ///< Only for a command that changes nothing.
     /// `per_member`: the answer has an entry for each member, and waits for no other node.
     Cost cost = Cost::constant;
     /// A second HTTP path, besides path(). It may end with an argument, such as "{name}".
@@ -132,8 +139,6 @@ struct Command {
 const std::vector<Command>& commands();
 // Null if there is none of that name.
 const Command* find_command(std::string_view name);
-// Whether a GET of this path needs permission.
-bool is_private_path(std::string_view path);
 
 // The help of a command or an argument, beginning with "With --serf: " if it needs an agent that
 // runs with --serf.

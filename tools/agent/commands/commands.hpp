@@ -47,6 +47,8 @@ struct CommandContext {
     /// Returns why the node must not send on topics, or an empty text if it may. If the function is
     /// null, the node may always send.
     std::function<std::string()> why_no_topics = {};
+    /// False on --http without a token, where every user of this host can follow the events.
+    bool shows_payloads = true;
     /// Answers `doctor`, see cluster_access.hpp. Null except on the control socket.
     std::function<Result<Json>()> cluster_access = {};
     AgentTables* tables = nullptr;      ///< Null with --serf.

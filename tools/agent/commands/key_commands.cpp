@@ -348,8 +348,6 @@ std::vector<Command> key_commands() {
          .run_in_client = print_new_key},
         {.name = "keys",
          .help = "List the fingerprints of this node's keys; with --serf, those of all members",
-         // Needs permission because, with --serf, it sends a query to all members.
-         .is_private = true,
          .run = list_keys,
          .rpc = {{"list-keys", "", serve_keys}},
          .print = print_keys,

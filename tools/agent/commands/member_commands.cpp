@@ -246,6 +246,7 @@ std::vector<Command> member_commands() {
                        {"matching", Arg::option, by_name, Needs::serf},
                        by_status,
                        by_tag},
+         .open_to = Readers::this_host,
          .cost = Command::Cost::per_member,
          .other_path = "/v1/members/{name}",
          .run = list_members,
@@ -258,6 +259,7 @@ std::vector<Command> member_commands() {
         {.name = "details",
          .help = "List the members with their round-trip times and last changes, and the nodes that failed "
                  "or left within the last hour",
+         .open_to = Readers::this_host,
          .cost = Command::Cost::per_member,
          .run = show_details},
     };

@@ -64,9 +64,14 @@ Result<NextMessages> stream_events(CommandContext& node, const Json& arguments) 
         return Error{Errc::invalid_argument, "'" + id + "' is not the id of an event, which is a number"};
     const std::string kinds = text_in(arguments, "kinds");
     const std::string payloads = arguments.value("payloads", "cut");
-    if (payloads == "whole") return follow_whole_events(node, kinds, after);
-    if (payloads == "cut") return follow_events(node, kinds, after);
-    return Error{Errc::invalid_argument, "argument 'payloads': '" + payloads + "' must be whole or cut"};
+    if (payloads != "whole" && payloads != "cut")
+        return Error{Errc::invalid_argument, "argument 'payloads': '" + payloads + "' must be whole or cut"};
+    if (node.shows_payloads)
+        return (payloads == "whole" ? follow_whole_events : follow_events)(node, kinds, after);
+    if (payloads == "whole")
+        return Error{Errc::invalid_argument,
+                     "payloads need the control socket, or an agent with --http-token-file"};
+    return follow_events(node, kinds, after).transform(without_payloads);
 }
 
 bool print_serf_event(const serf::Event& event) {
@@ -120,6 +125,7 @@ std::vector<Command> message_commands() {
                        {"payloads", Arg::option,
                         "whole: new events have their whole payload, and also payload_base64 if it is not "
                         "UTF-8. cut (default): as the agent's --payload-bytes says"}},
+         .open_to = Readers::this_host,
          .follow = stream_events,
          .serf_client = {ask_events, std::vector{event_kinds}}},
         {.name = "event",

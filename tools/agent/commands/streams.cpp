@@ -23,6 +23,21 @@ std::string as_messages(const std::string& lines) {
     return text;
 }
 
+// Takes one line of a stream. Names the fields that stay, because others, such as a checksum or
+// Consul's decoded event, also tell the payload.
+std::string without_payload(const std::string& line) {
+    constexpr std::string_view prefix = "data: ";
+    if (!line.starts_with(prefix)) return line;
+    const Json event = Json::parse(line.substr(prefix.size()));
+    if (!event.contains("payload")) return line;
+    Json shown;
+    for (const char* const field : {"time", "event", "node", "name"}) {
+        if (event.contains(field)) shown[field] = event.at(field);
+    }
+    shown["withheld"] = "payloads need the control socket or a token";
+    return std::string(prefix) + json_text(shown);
+}
+
 // Reads the events for one client that follows the event feed: first the earlier events, then the
 // new ones.
 class EventReader {
@@ -77,6 +92,15 @@ Result<NextMessages> follow_events(CommandContext& node, const std::string& kind
         filter = std::move(*parsed);
     }
     return messages_for(node.events->follow(std::move(filter), after));
+}
+
+NextMessages without_payloads(NextMessages events) {
+    return [events = std::move(events)] {
+        std::istringstream input(events());
+        std::string text;
+        for (std::string line; std::getline(input, line);) text += without_payload(line) + '\n';
+        return text;
+    };
 }
 
 Result<NextMessages> follow_log(CommandContext& node, const std::string& level) {

@@ -23,6 +23,9 @@ NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower);
 // says how many. `after`: see EventFeed::follow(). Error: `invalid_argument`.
 Result<NextMessages> follow_events(CommandContext& node, const std::string& kinds,
                                    std::optional<std::uint64_t> after = std::nullopt);
+// Returns the same stream of events, in which those with a payload keep only what the status page
+// shows of them, and have the field `withheld`.
+NextMessages without_payloads(NextMessages events);
 // Follows the log, beginning with its latest lines. `level` is the lowest level to include, such as
 // "info". Error: `invalid_argument` for an unknown level, or without --serf.
 Result<NextMessages> follow_log(CommandContext& node, const std::string& level);

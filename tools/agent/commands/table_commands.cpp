@@ -151,11 +151,9 @@ constexpr Argument mark_existing{"mark", Arg::flag,
 
 }  // namespace
 
-// Commands that read a table need the same permission as those that write, because reading may open
-// the table.
 std::vector<Command> table_commands() {
     return {
-        {.name = "table", .help = "List the open tables", .run = describe_tables, .print = print_tables},
+        {.name = "table", .help = "List the open tables", .open_to = Readers::this_host, .run = describe_tables, .print = print_tables},
         {.name = "table set",
          .help = "Set an entry of this member",
          .arguments = {table_name, entry_key, entry_value, entry_value_base64, entry_ttl},
@@ -169,26 +167,23 @@ std::vector<Command> table_commands() {
         {.name = "table get",
          .help = "Print each member's entry for a key",
          .arguments = {table_name, entry_key, sync_first},
-         .is_private = true,
          .run = read_entries,
          .notes = note_cut_values},
         {.name = "table list",
          .help = "Print the entries of all members",
          .arguments = {table_name, {"prefix", Arg::optional, "Only keys that begin with this"}, sync_first},
-         .is_private = true,
          .run = read_entries,
          .notes = note_cut_values},
         {.name = "table search",
          .help = "Search the entries of the open tables",
          .arguments = {entry_filter},
-         .is_private = true,
+         .open_to = Readers::this_host,
          .run = search_tables,
          .print = print_tables},
         {.name = "table watch",
          .help = "Print the entries, then each change, as JSON lines. The value of an entry that has gone is "
                  "null",
          .arguments = {table_name, {"key", Arg::optional, "Only this key"}, mark_existing},
-         .is_private = true,
          .follow = follow_table},
     };
 }

@@ -74,6 +74,7 @@ std::vector<Command> tag_commands() {
         {.name = "tags",
          .help = "List the tags of this node",
          .needs = Needs::serf,
+         .open_to = Readers::this_host,
          .run = list_tags,
          .rpc = {{"tags", "Tags DeleteTags", serve_tags}},
          .notes = notes_on_tags,

@@ -110,7 +110,10 @@ std::string head_of(const HttpResponse& response, bool has_chunks) {
     head.set("Cross-Origin-Resource-Policy", "same-origin");
     head.set("X-Content-Type-Options", "nosniff");
     head.set("Connection", "close");
-    if (response.status == 401) head.set("WWW-Authenticate", "Bearer");
+    if (response.status == 401) {  // Browsers read only the first scheme of each field.
+        head.insert("WWW-Authenticate", "Bearer");
+        head.insert("WWW-Authenticate", "Basic realm=\"the agent's token, as the password\"");
+    }
     if (!response.allowed.empty()) head.set("Allow", response.allowed);
     if (!response.next) head.set("Content-Length", std::to_string(response.body.size()));
     if (response.next && has_chunks) head.set("Transfer-Encoding", "chunked");

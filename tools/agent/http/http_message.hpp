@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "memberlist/address.hpp"
+
 namespace memberlist::agent {
 
 struct HttpField {
@@ -22,6 +24,7 @@ struct Refusal {
 struct HttpRequest {
     /// If set, the request gets this refusal as its answer, and the other fields may be empty.
     std::optional<Refusal> fault = {};
+    std::optional<IpAddress> client = {};  ///< Set for the check of a request on TCP.
     std::string method = {};
     bool is_http_1_0 = false;
     /// The host and port, if the target is a full URL such as http://host/metrics.

@@ -2,7 +2,6 @@
 
 #include "agent/events/event_feed.hpp"
 #include "agent/events/log_history.hpp"
-#include "agent/http/request_guard.hpp"
 #include "agent/system/tcp_listener.hpp"
 #include "probe/endpoints.hpp"
 
@@ -16,6 +15,7 @@ bool may_block(const HttpRequest& request) {
 }
 
 WebServer::Options answered_by(Routes& routes, WebServer::Options options) {
+    options.check = [&routes](const HttpRequest& request) { return routes.check(request); };
     options.answer = [&routes](const HttpRequest& request) { return routes.answer(request); };
     options.may_block = may_block;
     return options;
@@ -34,17 +34,16 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options,
         dual_stack ? Result<serf::rpc::Socket>(std::move(*dual_stack)) : listen_on(resolved->front());
     if (!socket) return socket.error();
     const SocketAddress address = bound_address(*socket);
-    const AccessRules rules{
-        .hosts = options.hosts, .token = options.token, .is_loopback = address.ip.is_loopback()};
+    node.shows_payloads = !options.token.empty();
     // Clients that follow streams get at most half of the client slots, and those that list members
     // three eighths. So an eighth is always left for other commands and for monitoring.
     const int clients = options.clients_max;
-    auto server = serve(
-        std::move(*socket), std::move(node),
-        {.followers_max = clients / 2, .listers_max = clients * 3 / 8, .limit_option = "--http-clients"},
-        {.clients_max = clients, .timeouts = timeouts, .check = [rules](const HttpRequest& request) {
-             return check_request(rules, request);
-         }});
+    auto server = serve(std::move(*socket), std::move(node),
+                        {.followers_max = clients / 2,
+                         .listers_max = clients * 3 / 8,
+                         .limit_option = "--http-clients",
+                         .access = AccessRules{.hosts = options.hosts, .token = options.token}},
+                        {.clients_max = clients, .timeouts = timeouts});
     if (server) (*server)->address_ = address;
     return server;
 }

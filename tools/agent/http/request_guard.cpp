@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "agent/commands/command_table.hpp"
 #include "agent/system/secret.hpp"
 #include "memberlist/address.hpp"
+#include "memberlist/encoding.hpp"
 
 namespace memberlist::agent {
 
@@ -40,15 +40,49 @@ bool is_from_other_site(const HttpRequest& request) {
     return (site == "cross-site" || site == "same-site") && !opens_page;
 }
 
-bool has_token(const AccessRules& rules, std::string_view authorization) {
-    constexpr std::string_view scheme = "Bearer ";
-    if (!equals_ignoring_case(authorization.substr(0, scheme.size()), scheme)) return false;
-    return is_secret(authorization.substr(scheme.size()), rules.token);
+// Returns what follows `scheme` in the header Authorization; empty if it has another scheme.
+std::string_view credentials(const HttpRequest& request, std::string_view scheme) {
+    const std::string_view field = request.only_field("Authorization");
+    return equals_ignoring_case(field.substr(0, scheme.size()), scheme) ? field.substr(scheme.size()) : "";
+}
+
+// Returns the password that a browser has asked its user for, whatever the user's name (RFC 7617).
+std::string password_of(const HttpRequest& request) {
+    const Bytes login = parse_base64(credentials(request, "Basic ")).value_or(Bytes());
+    const std::size_t colon = as_text(login).find(':');
+    return std::string(colon == std::string_view::npos ? "" : as_text(login).substr(colon + 1));
+}
+
+std::optional<Refusal> check_token(const std::string& token, const HttpRequest& request) {
+    if (is_secret(credentials(request, "Bearer "), token)) return std::nullopt;
+    // A browser remembers the password, and adds it to requests that other sites cause.
+    if (request.only_looks() && is_secret(password_of(request), token)) return std::nullopt;
+    return Refusal{401, std::string("this needs the token from the file in --http-token-file, in the header "
+                                    "'Authorization: Bearer TOKEN'") +
+                            (request.only_looks() ? " or as a password" : "")};
+}
+
+// Other loopback addresses do not count: sidecars pass on other hosts' requests from 127.0.0.6.
+bool is_from_this_host(const HttpRequest& request) {
+    return request.client == IpAddress::parse("127.0.0.1").value() ||
+           request.client == IpAddress::parse("::1").value();
+}
+
+std::optional<Refusal> check_permission(const AccessRules& rules, const HttpRequest& request, Readers open_to) {
+    if (!request.only_looks()) open_to = Readers::nobody;
+    if (open_to == Readers::everybody) return std::nullopt;
+    if (!rules.token.empty()) return check_token(rules.token, request);
+    if (open_to == Readers::nobody)
+        return Refusal{403, "this needs the control socket, or an agent with --http-token-file"};
+    if (is_from_this_host(request)) return std::nullopt;
+    return Refusal{403,
+                   "only clients at 127.0.0.1 or ::1 may read this; for others, start the agent with "
+                   "--http-token-file"};
 }
 
 }  // namespace
 
-std::optional<Refusal> check_request(const AccessRules& rules, const HttpRequest& request) {
+std::optional<Refusal> check_request(const AccessRules& rules, const HttpRequest& request, Readers open_to) {
     const auto host = request.host();
     // Browsers always name the host. Health checks in HTTP/1.0, such as HAProxy's, do not.
     if (!host && !request.is_http_1_0) return Refusal{400, "HTTP/1.1 requires the header Host"};
@@ -60,17 +94,7 @@ std::optional<Refusal> check_request(const AccessRules& rules, const HttpRequest
         return Refusal{403,
                        "requests from pages of '" + std::string(request.field("Origin")) + "' are refused"};
     if (is_from_other_site(request)) return Refusal{403, "requests from pages of other sites are refused"};
-    if (request.only_looks() && !is_private_path(request.path)) return std::nullopt;
-    if (rules.token.empty()) {
-        if (rules.is_loopback) return std::nullopt;
-        return Refusal{403,
-                       "other hosts can reach this address, so it accepts commands only if the agent has "
-                       "--http-token-file"};
-    }
-    if (has_token(rules, request.only_field("Authorization"))) return std::nullopt;
-    return Refusal{401,
-                   "commands need the header 'Authorization: Bearer TOKEN', with the token from the file "
-                   "in --http-token-file"};
+    return check_permission(rules, request, open_to);
 }
 
 }  // namespace memberlist::agent

@@ -17,6 +17,7 @@
 #include "agent/commands/command_table.hpp"
 #include "agent/commands/streams.hpp"
 #include "agent/http/http_message.hpp"
+#include "agent/http/request_guard.hpp"
 #include "agent/http/unused_parameters.hpp"
 
 namespace memberlist::agent {
@@ -32,17 +33,24 @@ public:
         /// The command-line option that raises these two limits, to be named in the error; empty if
         /// there is none.
         std::string limit_option = {};
+        /// Absent on the control socket, whose mode decides who may use it.
+        std::optional<AccessRules> access = {};
     };
 
     Routes(CommandContext node, Options options);
 
+    // Returns why the request is refused, or nothing if it may be answered. Needs no body.
+    std::optional<Refusal> check(const HttpRequest& request) const;
     // May block, and run on several threads at once.
     HttpResponse answer(const HttpRequest& request);
     // From now on, refuses the clients that wait for a list of members.
     void begin_shutdown() { is_ending_ = true; }
 
 private:
-    using Handler = std::function<void(const HttpRequest& request, HttpResponse& response)>;
+    struct Handler {
+        std::function<void(const HttpRequest& request, HttpResponse& response)> respond;
+        Readers open_to = Readers::nobody;
+    };
     using Handlers = std::map<std::string, Handler, std::less<>>;  // by path
 
     void add_commands();

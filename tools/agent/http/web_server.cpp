@@ -15,6 +15,7 @@
 
 #include <boost/asio/basic_waitable_timer.hpp>
 #include "agent/http/http_reader.hpp"
+#include "agent/system/tcp_listener.hpp"
 #include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
 #include "probe/accept_loop.hpp"
@@ -151,6 +152,7 @@ void Session::on_head(error_code error, std::size_t) {
     if (error && error != http::error::body_limit) {
         request_ = {.fault = parser_.refusal_for(error)};
     } else if (options_.check) {
+        request_.client = client_address(socket_.native_handle());
         request_.fault = options_.check(request_);
     }
     // HTTP/1.0 has neither the header Expect nor interim responses such as "100 Continue".

@@ -59,14 +59,14 @@ OptionRows http_options() {
     // clang-format off
     return {
         {"HTTP", "--http", takes("HOST:PORT", parse_http_address, &HttpOptions::address),
-         "Serve the status page, metrics and commands here. Anyone who can connect can read everything "
-         "except the keys and the tables, of which only the first entries are shown. On a loopback address, "
-         "every user of this host can run all commands, unless you set --http-token-file. On other "
-         "addresses, the protected paths and every POST require that option", {.is_common = true}},
+         "Serve the status page, metrics and commands here. Anyone who can connect can read /healthz, "
+         "/readyz, /metrics and /v1/stats. Without --http-token-file, clients at 127.0.0.1 or ::1 can also "
+         "read what the status page shows, and nobody can run commands", {.is_common = true}},
         {"HTTP", "--http-token-file",
          takes_file(read_http_token, &HttpOptions::token, &HttpOptions::token_file),
-         "Require the token in this file for every POST, for /v1/keys and below /v1/table/. Clients send it "
-         "as 'Authorization: Bearer TOKEN'", {.needs = "--http"}},
+         "Require the token in this file for everything except probes and metrics. Clients send it as "
+         "'Authorization: Bearer TOKEN'. A browser can give it as a password, for reading only",
+         {.needs = "--http"}},
         {"HTTP", "--http-host", takes_each("NAME", parse_host_name, add_host),
          "Also answer requests to this host name. IP addresses and localhost always work; other names are "
          "refused, because any web site could point its own name at this address", {.needs = "--http"}},

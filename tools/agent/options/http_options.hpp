@@ -14,7 +14,7 @@ struct HttpOptions {
     /// The host names under which the HTTP server may be reached, besides localhost and IP
     /// addresses.
     std::vector<std::string> hosts = {};
-    /// The bearer token that commands require; empty if none is configured.
+    /// The token of --http-token-file; empty if none is configured.
     std::string token = {};
     std::string token_file = {};  ///< The file from which `token` was read.
     int clients_max = 128;        ///< How many clients are served at a time.

@@ -5,16 +5,20 @@ const answerMilliseconds = 30_000;
 
 // The agent cannot be reached, or refuses. The message says why.
 export class Unanswered extends Error {}
-// The question needs a permission, which the page has only on a loopback address without a token.
-export class Forbidden extends Unanswered {}
+
+/**
+ * Leaves out the password that the page's own URL may have: fetch() refuses a URL with one, and the
+ * browser sends it anyway.
+ * @param {string} path
+ */
+const urlOf = path => new URL(`v1/${path}`, location.origin + location.pathname);
 
 // Returns the answer to a GET, or throws Unanswered.
 export async function ask(path, parameters = {}) {
     const query = new URLSearchParams(parameters).toString();
-    const request = fetch(`v1/${path}${query && "?" + query}`, {signal: AbortSignal.timeout(answerMilliseconds)});
+    const request = fetch(urlOf(`${path}${query && "?" + query}`), {signal: AbortSignal.timeout(answerMilliseconds)});
     const [status, answer] = await request.then(async response => [response.status, await response.json()])
         .catch(error => [0, {error: error.message}]);
-    if (status === 401 || status === 403) throw new Forbidden(answer.error);
     if (status !== 200) throw new Unanswered(answer.error);
     return answer;
 }
@@ -23,7 +27,7 @@ export async function ask(path, parameters = {}) {
 // with whether new ones will come. The browser reconnects by itself, except after an answer that is no
 // stream, for example if too many clients follow events. `after`: the id of the last known event.
 export function follow(onEvent, onState, after = "0") {
-    const source = new EventSource(`v1/events?after=${after}`);
+    const source = new EventSource(urlOf(`events?after=${after}`));
     source.onopen = () => onState(true);
     source.onmessage = message => {
         after = message.lastEventId || after;

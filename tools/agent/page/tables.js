@@ -1,8 +1,7 @@
 // The tables that the agent has opened, each with its readiness and its first entries. The agent
-// applies the filter, because a table may be far too large to load. If the agent does not permit
-// that, we filter the first entries.
+// applies the filter, because a table may be far too large to load.
 
-import {ask, Forbidden, Unanswered} from "./client.js";
+import {ask, Unanswered} from "./client.js";
 import {element, setText} from "./elements.js";
 import {count} from "./format.js";
 
@@ -11,7 +10,6 @@ import {count} from "./format.js";
  * @property {string} name
  * @property {number} entries
  * @property {number} [matches] Only with a filter.
- * @property {number} [searched] Only if we have applied the filter ourselves.
  * @property {boolean} caught_up
  * @property {number} omitted_members
  * @property {Record<string, string>[]} first_entries
@@ -49,21 +47,12 @@ function exact(entry, field) {
 }
 
 /** @param {Table} table */
-function notesOn({entries, matches, searched = entries, omitted_members: omitted, first_entries: first}) {
+function notesOn({entries, matches, omitted_members: omitted, first_entries: first}) {
     const size = entries === 1 ? "1 entry" : `${count(entries)} entries`;
     const notes = [matches === undefined ? size : `the filter finds ${count(matches)} of ${size}`];
     if (first.length < (matches ?? entries)) notes.push(`the first ${first.length} are shown`);
-    if (searched < entries) notes.push(`only the first ${searched} are searched without permission`);
     if (omitted > 0) notes.push(`members that do not fit: ${count(omitted)}`);
     return notes.join("; ");
-}
-
-/** @type {(table: Table, filter: string) => Table} */
-function withFirstEntriesFiltered(table, filter) {
-    const words = filter.toLowerCase().split(/\s+/);
-    const found = table.first_entries.filter(({member, key, value}) =>
-        words.every(word => `${member} ${key} ${value}`.toLowerCase().includes(word)));
-    return {...table, first_entries: found, matches: found.length, searched: table.first_entries.length};
 }
 
 /** @type {(tag: string, ...texts: string[]) => HTMLElement} */
@@ -99,7 +88,6 @@ export class TablesPanel {
     #place;
     #state;
     #filter;
-    #maySearch = true;
     /** @type {Map<string, TableSection>} */
     #sections = new Map();
 
@@ -117,29 +105,14 @@ export class TablesPanel {
     async refresh() {
         const filter = this.#filter.value.trim();
         try {
-            this.#show(await this.#load(filter));
+            const {tables} = await (filter ? ask("table/search", {filter}) : ask("table"));
+            this.#show(tables);
         } catch (error) {
             if (!(error instanceof Unanswered)) throw error;
             // The rows of an earlier answer must not pass for the result of this filter.
             this.#place.classList.add("stale");
             setText(this.#state, `not up to date: ${error.message}`);
         }
-    }
-
-    /**
-     * @param {string} filter
-     * @returns {Promise<Table[]>}
-     */
-    async #load(filter) {
-        try {
-            if (filter && this.#maySearch) return (await ask("table/search", {filter})).tables;
-        } catch (error) {
-            if (!(error instanceof Forbidden)) throw error;
-            this.#maySearch = false;
-        }
-        /** @type {{tables: Table[]}} */
-        const {tables} = await ask("table");
-        return filter ? tables.map(table => withFirstEntriesFiltered(table, filter)) : tables;
     }
 
     /** @param {Table[]} tables */

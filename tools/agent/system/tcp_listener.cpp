@@ -46,4 +46,13 @@ SocketAddress bound_address(const serf::rpc::Socket& socket) {
     return tools::socket_address(endpoint.address(), endpoint.port());
 }
 
+std::optional<IpAddress> client_address(int connection) {
+    asio::ip::tcp::endpoint client;
+    auto size = static_cast<socklen_t>(client.capacity());
+    if (::getpeername(connection, client.data(), &size) != 0) return std::nullopt;
+    const auto family = client.data()->sa_family;
+    if (family != AF_INET && family != AF_INET6) return std::nullopt;
+    return tools::socket_address(client.address(), client.port()).ip;
+}
+
 }  // namespace memberlist::agent

@@ -27,4 +27,7 @@ std::optional<serf::rpc::Socket> listen_on_ipv6_if_needed(const SocketAddress& a
 // The address that a socket is bound to.
 SocketAddress bound_address(const serf::rpc::Socket& socket);
 
+// The IP address at the other end of a connection; nullopt if it has none, or has ended.
+std::optional<IpAddress> client_address(int connection);
+
 }  // namespace memberlist::agent
