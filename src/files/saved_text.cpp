@@ -1,91 +1,68 @@
 #include "files/saved_text.hpp"
 
 #include <algorithm>
-#include <cstdint>
-#include <cstring>
-#include <optional>
+#include <locale>
 
+#include "memberlist/bytes.hpp"
+#include "memberlist/text.hpp"
 #include "os/wipe.hpp"
 
 namespace memberlist {
 
 namespace {
 
-using namespace std::string_view_literals;
-
 constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
 constexpr char dos_end_of_file = '\x1a';
 
-bool is_control_code(std::uint32_t code) {
-    return code < ' ' && code != '\t' && code != '\n' && code != '\r';
+// Wipes `text`, and returns the error for what is wrong at `offset`.
+Error refuse(std::string& text, std::size_t offset, const char* why) {
+    Error error{Errc::invalid_argument, line_at(text, offset) + why + "; save the file as UTF-8 text"};
+    os::wipe(text);
+    return error;
 }
 
-// One of the encodings UTF-16 and UTF-32, with its byte order mark.
-struct WideForm {
-    std::string_view mark;
-    bool is_big_endian = false;
+// Converts bytes that begin with the byte order mark of UTF-16. Uses the facet, because it writes
+// into our buffer, and thus leaves no copy of a secret behind.
+Result<std::string> from_utf16(std::string bytes) {
+    const std::size_t high = bytes.front() == '\xfe' ? 0 : 1;
+    std::u16string units(bytes.size() / 2, 0);
+    for (std::size_t i = 0; i < units.size(); ++i)
+        units[i] =
+            static_cast<char16_t>(as_bytes(bytes)[2 * i + high] << 8U | as_bytes(bytes)[2 * i + 1 - high]);
 
-    std::size_t width() const { return mark.size(); }
-    std::size_t units(std::string_view bytes) const { return bytes.size() / width(); }
+    std::string text(3 * units.size(), '\0');
+    auto* const begin = reinterpret_cast<char8_t*>(text.data());
+    char8_t* end = begin;
+    const char16_t* unread = nullptr;
+    std::mbstate_t state{};
+    std::use_facet<std::codecvt<char16_t, char8_t, std::mbstate_t>>(std::locale::classic())
+        .out(state, units.data(), units.data() + units.size(), unread, begin, begin + text.size(), end);
+    text.resize(static_cast<std::size_t>(end - begin));
+    const bool is_whole = unread == units.data() + units.size() && bytes.size() % 2 == 0;
 
-    std::uint32_t unit(std::string_view bytes, std::size_t index) const {
-        std::uint32_t value = 0;
-        for (std::size_t i = 0; i < width(); ++i) {
-            const std::size_t at = index * width() + (is_big_endian ? i : width() - 1 - i);
-            value = value << 8 | static_cast<unsigned char>(bytes[at]);
-        }
-        return value;
-    }
-
-    std::size_t ascii_units(std::string_view bytes) const {
-        std::size_t count = 0;
-        for (std::size_t i = 0; i < units(bytes); ++i) {
-            if (const auto code = unit(bytes, i); code < 0x80 && !is_control_code(code)) ++count;
-        }
-        return count;
-    }
-};
-
-// The byte order mark of UTF-32LE begins with that of UTF-16LE, so UTF-32LE must be tried first.
-constexpr WideForm wide_forms[] = {
-    {"\xff\xfe\0\0"sv, false}, {"\0\0\xfe\xff"sv, true}, {"\xff\xfe"sv, false}, {"\xfe\xff"sv, true}};
-
-// Detects UTF-16 and UTF-32. Without a byte order mark, they are recognized only if all characters
-// are ASCII, and there are too many of them for a coincidence.
-std::optional<WideForm> wide_form_of(std::string_view bytes) {
-    constexpr std::size_t units_min = 4;
-    for (const WideForm& form : wide_forms) {
-        if (bytes.starts_with(form.mark)) return form;
-    }
-    if (bytes.find('\0') == bytes.npos) return std::nullopt;
-    for (const WideForm& form : wide_forms) {
-        if (form.units(bytes) >= units_min && form.ascii_units(bytes) * form.width() == bytes.size())
-            return form;
-    }
-    return std::nullopt;
+    os::wipe(bytes);
+    os::wipe(std::span(reinterpret_cast<char*>(units.data()), 2 * units.size()));
+    if (!is_whole) return refuse(text, text.size(), " is invalid UTF-16");
+    return text;
 }
 
-void append_utf8(std::uint32_t code, std::string& text) {
-    constexpr std::uint32_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-    unsigned rest = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    text += static_cast<char>(leads[rest] | code >> (6 * rest));
-    while (rest-- > 0) text += static_cast<char>(0x80 | (code >> (6 * rest) & 0x3f));
+// Only a byte order mark shows another encoding; nothing is guessed from the content.
+Result<std::string> as_utf8(std::string bytes) {
+    const bool is_utf16 = bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff");
+    Result<std::string> text = is_utf16 ? from_utf16(std::move(bytes)) : std::move(bytes);
+    if (const std::size_t zero = text ? text->find('\0') : std::string::npos; zero != std::string::npos)
+        return refuse(*text, zero,
+                      " has a zero byte, as binary files, UTF-32 and UTF-16 without a byte order mark do");
+    return text;
 }
 
-// Converts `bytes` to UTF-8 and appends them to `text`, up to the first invalid character. Returns
-// whether all were valid.
-bool append_wide(const WideForm& form, std::string_view bytes, std::string& text) {
-    const auto is_in = [](std::uint32_t unit, std::uint32_t half) { return unit >> 10 == half >> 10; };
-    constexpr std::uint32_t high = 0xd800;
-    constexpr std::uint32_t low = 0xdc00;
-    for (std::size_t i = 0; i < form.units(bytes); ++i) {
-        std::uint32_t code = form.unit(bytes, i);
-        if (is_in(code, high) && i + 1 < form.units(bytes) && is_in(form.unit(bytes, i + 1), low))
-            code = 0x10000 + ((code - high) << 10) + (form.unit(bytes, ++i) - low);
-        if (is_in(code, high) || is_in(code, low) || code > 0x10ffff) return false;
-        append_utf8(code, text);
-    }
-    return bytes.size() % form.width() == 0;
+// Whether `text`, which is UTF-8, begins with a control character other than a tab or a line end.
+// A carriage return ends a line before a line feed, and at the end, where a shell has cut that off.
+bool begins_with_control(std::string_view text) {
+    const BytesView bytes = as_bytes(text);
+    if (text.front() == '\r') return text.size() > 1 && text[1] != '\r' && text[1] != '\n';
+    if (bytes[0] == 0xc2) return bytes[1] < 0xa0;
+    return (bytes[0] < ' ' && text.front() != '\t' && text.front() != '\n') || bytes[0] == 0x7f;
 }
 
 // Turns each line break into "\n" and removes byte order marks, in place. Files that were
@@ -108,69 +85,29 @@ void unify_lines(std::string& text) {
     text.resize(size);
 }
 
-// Whether each byte from 0x80 to 0x9f continues a UTF-8 sequence. Latin-1 has no letters there.
-bool is_utf8_or_latin1(std::string_view bytes) {
-    int expected = 0;
-    for (const char c : bytes) {
-        const auto byte = static_cast<unsigned char>(c);
-        const bool continues = expected > 0 && byte >> 6 == 2;
-        if (!continues && byte >= 0x80 && byte < 0xa0) return false;
-        expected = continues      ? expected - 1
-                   : byte > 0xf4  ? 0
-                   : byte >= 0xf0 ? 3
-                   : byte >= 0xe0 ? 2
-                                  : byte >= 0xc2;
-    }
-    return true;
-}
-
-// Whether there is a carriage return that is not part of a line end. Pure ASCII text may end with
-// one, because a shell strips only the line feed after it.
-bool has_stray_return(std::string_view bytes) {
-    const auto is_stray = [](char c, char next) { return c == '\r' && next != '\r' && next != '\n'; };
-    const auto is_ascii = [](unsigned char c) { return c < 0x80; };
-    return std::adjacent_find(bytes.begin(), bytes.end(), is_stray) != bytes.end() ||
-           (bytes.ends_with('\r') && !std::all_of(bytes.begin(), bytes.end(), is_ascii));
-}
-
 }  // namespace
 
 Result<std::string> decode_text(std::string bytes) {
-    const auto refuse = [&bytes](std::size_t offset, const std::string& why) {
-        Error error{Errc::invalid_argument, line_at(bytes, offset) + why + "; save the file as UTF-8 text"};
-        os::wipe(bytes);
-        return error;
-    };
-    if (const auto form = wide_form_of(bytes)) {
-        std::string text;
-        // Reserve the maximum: growing would leave a copy of a secret in freed memory.
-        text.reserve(2 * bytes.size());
-        const bool is_valid = append_wide(*form, bytes, text);
-        os::wipe(bytes);
-        bytes.swap(text);
-        if (!is_valid) return refuse(bytes.size(), " is invalid UTF-" + std::to_string(8 * form->width()));
-    }
-    unify_lines(bytes);
-    if (const auto zero = bytes.find('\0'); zero != bytes.npos)
-        return refuse(zero, " has a zero byte, as UTF-16 and binary files do");
-    return bytes;
+    auto text = as_utf8(std::move(bytes));
+    if (text) unify_lines(*text);
+    return text;
 }
 
-bool is_text(std::string_view bytes) {
-    const auto has_controls = [](std::string_view text) {
-        return std::any_of(text.begin(), text.end(), [](unsigned char c) { return is_control_code(c); });
-    };
-    const auto form = wide_form_of(bytes);
-    if (!form) return !has_controls(bytes) && !has_stray_return(bytes) && is_utf8_or_latin1(bytes);
-    // Almost any bytes are valid UTF-16, so a byte order mark alone does not prove that this is
-    // text.
-    const bool ends_line = form->unit(bytes, form->units(bytes) - 1) == '\n';
-    if (!ends_line && 2 * form->ascii_units(bytes) <= form->units(bytes)) return false;
-    std::string text;
-    text.reserve(2 * bytes.size());
-    const bool is_plain = append_wide(*form, bytes, text) && !has_controls(text);
-    os::wipe(text);
-    return is_plain;
+Result<std::string> decode_plain_text(std::string bytes) {
+    auto text = as_utf8(std::move(bytes));
+    if (!text) return text;
+    std::string valid = render_text(*text, text->size(), TextForm::utf8);
+    const auto valid_bytes =
+        static_cast<std::size_t>(std::ranges::mismatch(*text, valid).in1 - text->begin());
+    const bool is_utf8 = valid == *text;
+    os::wipe(valid);
+    if (!is_utf8) return refuse(*text, valid_bytes, " is not UTF-8");
+    for (std::size_t i = 0; i < text->size(); ++i) {
+        if (begins_with_control(std::string_view(*text).substr(i)))
+            return refuse(*text, i, " has a control character");
+    }
+    unify_lines(*text);
+    return text;
 }
 
 void blank_comments(std::string& text) {

@@ -10,11 +10,13 @@
 namespace memberlist {
 
 // Returns the text without byte order marks, and with "\n" for each kind of line break. Converts
-// UTF-16 and UTF-32 to UTF-8. Leaves no copy in memory. Error: `invalid_argument`, with the line.
+// UTF-16 to UTF-8 if it begins with its mark, and refuses zero bytes. Leaves no copy in memory.
+// Error: `invalid_argument`, with the line.
 Result<std::string> decode_text(std::string bytes);
 
-// Whether `bytes` look like text. This is for files that may hold either text or raw bytes.
-bool is_text(std::string_view bytes);
+// Like decode_text(), but also refuses what is not UTF-8, and control characters other than tabs
+// and line ends. For a file without a syntax, in which nothing else would expose binary data.
+Result<std::string> decode_plain_text(std::string bytes);
 
 // Overwrites each '#' and the rest of its line with blanks. For formats that have no other '#'.
 void blank_comments(std::string& text);

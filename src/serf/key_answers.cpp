@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/key_note.hpp"
 #include "memberlist/text.hpp"
 #include "serf/collecting_query.hpp"
 #include "serf/core/codec.hpp"
@@ -51,6 +52,7 @@ std::string describe_incomplete(KeyStep step, const KeyAnswers& answers) {
                        std::to_string(report.members) + " members reported success";
     std::map<std::string, std::vector<std::string>> by_reason;
     for (const auto& [member, reason] : report.messages) by_reason[reason].push_back(member);
+    by_reason.erase(std::string(unsaved_key_note));
     for (const auto& [reason, members] : by_reason) {
         text += "; refused by " + some_names(members);
         if (!reason.empty()) text += ": " + render_text(reason, error_bytes_shown, TextForm::printable);

@@ -14,7 +14,8 @@ namespace memberlist::serf {
 // Error: `invalid_argument`.
 Result<void> open_keyring_file(Config& config);
 
-// Writes `keys` to the keyring file at `path`. Errors: those of write_back().
+// Writes `keys` to the keyring file at `path`, which loses the rights of other users. Errors:
+// those of write_back().
 Result<void> write_keyring_file(const std::string& path, const std::vector<Bytes>& keys);
 
 }  // namespace memberlist::serf

@@ -31,5 +31,6 @@ interop_test(loopback "the address on the default route is advertised" ${here}/d
 interop_test(loopback "0.0.0.0 includes IPv6 if the node advertises it" ${here}/ipv6_wildcard.sh ${bin})
 
 interop_test(loopback "the options for keys have the same names everywhere" ${here}/key_options.sh ${bin})
+interop_test(loopback "memberlist-agent, safe by default" ${here}/agent_protection.sh ${bin})
 interop_test(loopback "an empty secret is refused or reported" ${here}/empty_secrets.py ${bin})
 interop_test(loopback "the options for transports and TLS" QUICK ${here}/transport_options.sh ${bin})

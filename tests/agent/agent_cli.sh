@@ -83,7 +83,7 @@ check_bad_input_of_agent() {
     refuses "a broadcast address to advertise" "advertise" "HOST\[:PORT\]" "${with_name[@]}" \
         --advertise 255.255.255.255:1
     # 192.0.2.1 is reserved for documentation, so no host has it.
-    refuses "a bind address of another host" "--bind 192.0.2.1:" "cannot bind" \
+    MEMBERLIST_ALLOW_PLAINTEXT=1 refuses "a bind address of another host" "--bind 192.0.2.1:" "cannot bind" \
         --name a --bind 192.0.2.1:0
     mkfifo "$dir/fifo"
     refuses "a pipe instead of a keys file" "keys-file" "regular file" "${with_name[@]}" --keys-file "$dir/fifo"

@@ -65,9 +65,10 @@ stop consul KILL
 
 # ---- --http ----
 
-expect "a command that only looks needs no token" 0 "^a " "$program" members --http "$http"
-expect "--http may come first" 0 "^a " "$program" --http "$http" members
-expect "a refusal arrives" 1 "no member is called 'b'" "$program" members b --http "$http"
+with_token=(--http "$http" --http-token-file "$dir/token")
+expect "the counters need no token" 0 "^alive: 1$" "$program" stats --http "$http"
+expect "--http may come first" 0 "^a " "$program" "${with_token[@]}" members
+expect "a refusal arrives" 1 "no member is called 'b'" "$program" members b "${with_token[@]}"
 expect "other commands say that they need the token" 1 "needs the agent's token.*--http-token-file" "$program" keys --http "$http"
 expect "the token comes from a file" 0 "primary$" "$program" keys --http "$http" --http-token-file "$dir/token"
 expect "or from the environment" 0 "^queued: true$" \
@@ -79,7 +80,7 @@ refuses "an address without a port" "--http" "HOST:PORT" members --http 127.0.0.
 refuses "two agents at once" "--http" "--control" members --http "$http" --control "$dir/a.sock"
 
 : >"$dir/events.out"
-"$program" events --http "$http" --after 0 >"$dir/events.out" & pid[events]=$!
+"$program" events "${with_token[@]}" --after 0 >"$dir/events.out" & pid[events]=$!
 await events '^\{"time":.*"event":"join","node":"a"'
 report "events are followed" ""
 expect "leave waits for the end" 0 "^leaving: a$" "$program" leave --http "$http" --http-token-file "$dir/token"

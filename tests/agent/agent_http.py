@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""agent_http.py URL [--serf] [--timeout SECONDS]
+"""agent_http.py URL TOKEN [--serf] [--timeout SECONDS]
 
 Sends every request that docs/openapi.json describes to a running agent called "a", the command `leave` last, and
 checks that each answer has the status and the form described there. --serf: the agent runs with that option.
@@ -67,7 +67,7 @@ SERF_FAILURES = {"/v1/broadcast": 400, "/v1/send": 400, "/v1/keys": 500, "/v1/re
                  **{path: 400 for path in ARGUMENTS if path.startswith("/v1/table/")}}
 
 
-def send(url, path, method, arguments, timeout):
+def send(url, token, path, method, arguments, timeout):
     """Returns the status, the content type and the body; of a stream, only its first line."""
     body = None
     if method == "post":
@@ -77,7 +77,8 @@ def send(url, path, method, arguments, timeout):
     elif arguments and path != "/v1/events":
         path += "?" + urllib.parse.urlencode(arguments)
     try:
-        with urllib.request.urlopen(urllib.request.Request(url + path, data=body), timeout=timeout) as answer:
+        request = urllib.request.Request(url + path, body, {"Authorization": f"Bearer {token}"})
+        with urllib.request.urlopen(request, timeout=timeout) as answer:
             kind = answer.headers.get_content_type()
             return answer.status, kind, answer.readline() if kind == "text/event-stream" else answer.read()
     except urllib.error.HTTPError as error:
@@ -104,6 +105,7 @@ def problem(described, status, kind, body):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("url")
+    parser.add_argument("token")
     parser.add_argument("--serf", action="store_true")
     parser.add_argument("--timeout", type=float, default=20)
     options = parser.parse_args()
@@ -113,7 +115,7 @@ def main():
     failing = {**FAILURES, **(SERF_FAILURES if options.serf else {})}
     failures = 0
     for path, method, operation in operations:
-        status, kind, body = send(options.url, path, method, ARGUMENTS.get(path, {}), options.timeout)
+        status, kind, body = send(options.url, options.token, path, method, ARGUMENTS.get(path, {}), options.timeout)
         needs_serf = operation["summary"].startswith("With --serf") and not options.serf
         expected = 400 if needs_serf else failing.get(path, 200)
         found = problem(operation["responses"], status, kind, body)

@@ -78,35 +78,39 @@ report "plain-agent is not ready while it leaves" "$problem"
 attempt is_unready_while_leaving serf-agent --serf && problem="" || problem=$answer
 report "serf-agent is not ready while it leaves" "$problem"
 
-# ---- who may run commands ----
+# ---- who may read, and who may run commands ----
 
 "$program" keygen >"$dir/token"
-chmod 600 "$dir/token"
+bearer=(-H "Authorization: Bearer $(<"$dir/token")")
 start_http guarded --http-token-file "$dir/token"
 message=(--json '{"topic": "news", "text": "hello"}')
 answers "commands need the token" 401 "${message[@]}" "${url[guarded]}/v1/broadcast"
-answers "the token allows them" 200 "${message[@]}" -H "Authorization: Bearer $(<"$dir/token")" \
-    "${url[guarded]}/v1/broadcast"
-start open "$program" --name open --bind 127.0.0.1:0 --events json --http 0.0.0.0:0
-find_url open
-answers "without a token, other hosts may read" 200 "${url[open]}/v1/members"
-answers "but not run commands" 403 "${message[@]}" "${url[open]}/v1/broadcast"
-answers "a page of another site may not run commands" 403 "${message[@]}" -H 'Origin: http://evil.example' \
-    "${url[a]}/v1/broadcast"
+answers "the token allows them" 200 "${message[@]}" "${bearer[@]}" "${url[guarded]}/v1/broadcast"
+answers "a page of another site may not run commands" 403 "${message[@]}" "${bearer[@]}" \
+    -H 'Origin: http://evil.example' "${url[guarded]}/v1/broadcast"
+answers "the token as a password reads" 200 --interface 127.0.0.6 -u ":$(<"$dir/token")" "${url[guarded]}/v1/members"
+answers "without a token, another address gets the metrics" 200 --interface 127.0.0.6 "${url[a]}/metrics"
+answers "but not the members" 403 --interface 127.0.0.6 "${url[a]}/v1/members"
+answers "and this host runs no commands" 403 "${message[@]}" "${url[a]}/v1/broadcast"
 
 # ---- the description ----
 
-described() { expect "$1" 0 ' 0 failed$' "$(dirname "$0")/agent_http.py" --timeout "$(patience 20)" "${@:2}"; }
-described "the OpenAPI file describes an agent" "${url[a]}"
-start serf "$program" --name a --bind 127.0.0.1:0 --events json --http 127.0.0.1:0 --serf
+described() {
+    expect "$1" 0 ' 0 failed$' "$(dirname "$0")/agent_http.py" --timeout "$(patience 20)" "$2" "$(<"$dir/token")" "${@:3}"
+}
+called_a=("$program" --name a --bind 127.0.0.1:0 --events json --http 127.0.0.1:0 --http-token-file "$dir/token")
+start plain "${called_a[@]}"
+find_url plain
+described "the OpenAPI file describes an agent" "${url[plain]}"
+start serf "${called_a[@]}" --serf
 find_url serf
 clients=()
 for number in {1..20}; do
-    curl -sS -o "$dir/tags.out" --json "{\"tag\": [\"t$number=1\"]}" "${url[serf]}/v1/tags/set" & clients+=($!)
+    curl -sS -o "$dir/tags.out" "${bearer[@]}" --json "{\"tag\": [\"t$number=1\"]}" "${url[serf]}/v1/tags/set" & clients+=($!)
 done
 wait "${clients[@]}"
 report "tags that many clients set at once are all there" \
-    "$(curl -sS "${url[serf]}/v1/tags" | jq '.tags | select(length != 20)')"
+    "$(curl -sS "${bearer[@]}" "${url[serf]}/v1/tags" | jq '.tags | select(length != 20)')"
 expect "Serf's metrics for Prometheus" 0 '^serf_member_join 1$' curl -sS "${url[serf]}/metrics"
 described "and one with --serf" "${url[serf]}" --serf
 

@@ -14,13 +14,15 @@ import network
 import processes
 
 LIMIT = 120
+TOKEN = "the-token-of-all-agents"
+HEADERS = {"Content-Type": "application/json", "Authorization": f"Bearer {TOKEN}"}
 
 
 def call(host, path, body=None):
     """Returns the status and the text."""
     connection = http.client.HTTPConnection(f"127.0.0.{host}", 8080, timeout=LIMIT)
     try:
-        connection.request("POST" if body else "GET", path, body and json.dumps(body), {"Content-Type": "application/json"})
+        connection.request("POST" if body else "GET", path, body and json.dumps(body), HEADERS)
         answer = connection.getresponse()
         return answer.status, answer.read().decode()
     except OSError as error:
@@ -41,7 +43,8 @@ def wait_for(host, path, text):
 def start(host, *options):
     # No member fails, however long it is paused.
     agent = processes.start([f"{sys.argv[1]}/memberlist-agent", "--name", f"n{host}", "--bind", f"127.0.0.{host}", "--http",
-                             f"127.0.0.{host}:8080", "--suspicion-mult", "100", *options], output="/dev/null", env=processes.ENVIRONMENT)
+                             f"127.0.0.{host}:8080", "--http-token-file", token_file, "--suspicion-mult", "100", *options],
+                            output="/dev/null", env=processes.ENVIRONMENT)
     wait_for(host, "/healthz", "alive")
     return agent
 
@@ -80,7 +83,7 @@ def mistakes_use_nothing_up():
     for size in (1009, 70000):
         expect(put(5, "written", "x" * size), 413)
     watcher = http.client.HTTPConnection("127.0.0.5", 8080, timeout=LIMIT)
-    watcher.request("GET", "/v1/table/watch?table=watched")
+    watcher.request("GET", "/v1/table/watch?table=watched", headers=HEADERS)
     with watcher.getresponse():
         for number in range(300):
             expect(call(5, f"/v1/table/list?table=typo{number}"), 200)
@@ -104,9 +107,12 @@ def an_unregistered_service_is_not_ready(folder):
 
 if __name__ == "__main__":
     network.enter()
-    reads_and_readiness_wait_for_the_only_holder()
-    mistakes_use_nothing_up()
-    a_founder_is_ready_only_after_a_founding_delay()
     with tempfile.TemporaryDirectory() as temporary:
+        token_file = pathlib.Path(temporary, "token")
+        token_file.write_text(TOKEN)
+        token_file.chmod(0o600)
+        reads_and_readiness_wait_for_the_only_holder()
+        mistakes_use_nothing_up()
+        a_founder_is_ready_only_after_a_founding_delay()
         an_unregistered_service_is_not_ready(temporary)
     print("readiness: ok")

@@ -14,7 +14,8 @@ rpc_of_b=$own_net.1:7375
 rpc_of_d=$own_net.1:7374
 
 start_node() {
-    start "$1" "$program" --serf --name "$1" --bind 127.0.0.1:0 --events json --control "$dir/$1.sock" "${@:2}"
+    start "$1" "$program" --serf --name "$1" --bind 127.0.0.1:0 --events json --control "$dir/$1.sock" \
+        ${MEMBERLIST_ENCRYPT:+--keyring-file "$dir/$1.keyring"} "${@:2}"
 }
 
 MEMBERLIST_ENCRYPT=$("$program" keygen)

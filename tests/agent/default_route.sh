@@ -7,6 +7,7 @@ source "$(dirname "$0")/../support/shell_tests.sh"
 program=$1/memberlist-agent
 need_program "$program"
 isolate --net "$@" || skip "no namespaces; this needs root and iproute2"
+export MEMBERLIST_ALLOW_PLAINTEXT=1
 
 refuses "a host without a private address" "no private IP" "set the address to advertise with --advertise$" \
     --name a --bind 0.0.0.0:0

@@ -59,7 +59,8 @@ def check_flags():
     says(UNENCRYPTED, f"{SERF} -encrypt {KEY} -encrypt=")
     says(None, f"{SERF} --encrypt {KEY} -keyring-file=")
     says(None, SERF)
-    says(OPEN_RPC, f"{SERF} --rpc-auth=")
+    for empty in ("--rpc-auth=", "-rpc-auth=", "--rpc-auth ' '"):
+        refuses("--rpc-auth: is empty", f"{SERF} {empty}")
     for option in ["encrypt", "keys-file", "keyring-file", "rpc-auth-file", "http-token-file", "allow-network", "allow-source",
                    "verify-incoming", "verify-outgoing", "tls-verify-names", "tls-verify-clients", *TLS_FILES]:
         refuses(option, f"{PLAIN} --serf {RPC} --http 127.0.0.1:0 --{option}=")
@@ -72,14 +73,14 @@ def check_files():
             refuses(option, f"{SERF} --http 127.0.0.1:0 --{option} file", file=text)
     refuses("keyring-file", f"{SERF} -keyring-file file", file="[]")
     refuses("file", f"{PLAIN} --transport dskit --tls-ca file --tls-cert file --tls-key file")
-    says(OPEN_RPC, f"{SERF} --rpc-auth-file file", file="\r \r \n")
+    refuses("rpc-auth-file", f"{SERF} --rpc-auth-file file", file="\r \r \n")
     for key, warning in (("encrypt_key", UNENCRYPTED), ("keyring_file", UNENCRYPTED), ("rpc_auth", OPEN_RPC)):
         for empty in ('""', "null"):
             says(f"'{key}' in file {warning}", f"{SERF} -config-file file", file=f'{{"{key}": {empty}}}')
     says(None, f"{SERF} -config-file file", file='{"encrypt_key": "", "rpc_auth": ""}', MEMBERLIST_ENCRYPT=KEY, SERF_RPC_AUTH="x")
     for key in ("secret_key", "keys-file", "keyring-file", "rpc-auth", "rpc-auth-file", "http-token-file", "allow-network",
                 "allow-source", "tls-ca"):
-        says(f"'{key}' in file is empty", f"{PLAIN} --config file", file=f"{key} = []")
+        refuses(f"'{key}' is empty", f"{PLAIN} --config file", file=f"{key} = []")
     says(None, f"{PLAIN} --config file", file="join = []")
 
 
@@ -90,7 +91,8 @@ def check_variables(closed_address):
                          check=True, capture_output=True, text=True).stdout
     says(None, f"{PLAIN} --transport dskit --tls-ca file --tls-cert file --tls-key file", file=pem, MEMBERLIST_ENCRYPT="")
     for empty in ("", " \r"):
-        says(f"SERF_RPC_AUTH {OPEN_RPC}", SERF, SERF_RPC_AUTH=empty)
+        refuses("SERF_RPC_AUTH is empty", SERF, SERF_RPC_AUTH=empty)
+    says(None, f"{SERF} --rpc-auth x", SERF_RPC_AUTH="")
     consul = f"{PLAIN} --consul --build 1.20.0 --node-id-file id --service web:80"
     for name in ("CONSUL_HTTP_TOKEN", "CONSUL_HTTP_SSL", "CONSUL_CACERT"):
         says(f"{name} is empty", consul, CONSUL_HTTP_ADDR=closed_address, **{name: ""})
@@ -98,6 +100,18 @@ def check_variables(closed_address):
         says(None if text == "token" else "CONSUL_HTTP_TOKEN_FILE is empty", consul, file=text,
              CONSUL_HTTP_ADDR=closed_address, CONSUL_HTTP_TOKEN_FILE="file")
     refuses("CONSUL_HTTP_TOKEN_FILE", consul, CONSUL_HTTP_ADDR=closed_address, CONSUL_HTTP_TOKEN_FILE="missing")
+
+
+def check_seeds():
+    for flag in ("-join", "-retry-join", "--join"):
+        refuses("has an empty seed", f"{SERF} {flag}=")
+        says(None, f"{SERF} {flag}= -retry-join=127.0.0.1:1")
+    refuses("--join", f"{PLAIN} --join=")
+    for key in ("start_join", "retry_join"):
+        for seeds in ('[""]', "[null]"):
+            refuses(f"'{key}' in file has an empty seed", f"{SERF} -config-file file", file=f'{{"{key}": {seeds}}}')
+        for seeds in ("[]", "null", '["", "127.0.0.1:1"]'):
+            says(None, f"{SERF} -config-file file", file=f'{{"{key}": {seeds}}}')
 
 
 def check_tools(closed_address):
@@ -114,6 +128,7 @@ def check_tools(closed_address):
 if __name__ == "__main__":
     check_flags()
     check_files()
+    check_seeds()
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         check_variables(f"127.0.0.1:{closed.getsockname()[1]}")

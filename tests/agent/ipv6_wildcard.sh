@@ -9,12 +9,12 @@ isolate --net "$@" || skip "no namespaces; this needs root and iproute2"
 ip address add fd00::1/128 dev lo nodad || skip "no IPv6"
 echo 1 >/proc/sys/net/ipv6/bindv6only   # IPv4 must not depend on the system's default
 
-agent=("$program" --events json --log-level info)
+agent=("$program" --allow-plaintext --events json --log-level info)
 servers=(--serf --http 0.0.0.0:8080 --rpc 0.0.0.0:7373 --rpc-auth secret)
 
 # check_servers HOST
 check_servers() {
-    expect "HTTP answers at $1" 0 alive "$program" members --http "$1:8080"
+    expect "HTTP answers at $1" 0 "^alive: 1$" "$program" stats --http "$1:8080"
     expect "RPC answers at $1" 0 alive "$program" serf members --rpc "$1:7373" --rpc-auth secret
 }
 

@@ -7,13 +7,14 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import network
 import processes
 
 LIMIT = 120
-AGENT = [f"{sys.argv[1]}/memberlist-agent", "--http", "127.0.0.1:8080"]
+AGENT = [os.path.abspath(f"{sys.argv[1]}/memberlist-agent"), "--control", "agent.sock"]
 
 
 def table(*arguments):
@@ -50,6 +51,8 @@ def any_value_can_be_set():
 
 if __name__ == "__main__":
     network.enter()
+    folder = tempfile.TemporaryDirectory()
+    os.chdir(folder.name)
     processes.start([*AGENT, "--name", "a", "--bind", "127.0.0.1"], os.devnull, env=processes.ENVIRONMENT)
     processes.wait_until("the agent answers", lambda: table().returncode == 0, LIMIT)
     mistakes_get_one_line_and_open_no_table()

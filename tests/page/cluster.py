@@ -56,14 +56,20 @@ class Cluster:
         self.has_go = (self.programs / "go-peer").exists()
         self.nodes = {}
         self.started = 0
+        self.folder = tempfile.TemporaryDirectory()
 
     def __enter__(self):
-        self.url = self.start("cpp-1", "--http", "127.0.0.1:0").url()
+        self.url = self.start("cpp-1", "--http", "127.0.0.1:0", "--control", self.control("cpp-1")).url()
         return self
 
     def __exit__(self, *_):
         for node in self.nodes.values():
             node.stop()
+        self.folder.cleanup()
+
+    def control(self, name):
+        """The path of that agent's control socket."""
+        return f"{self.folder.name}/{name}.sock"
 
     def start(self, name, *options, is_go=False):
         """Starts a node, which joins the others."""

@@ -126,7 +126,7 @@ def text_is_never_markup(browser, cluster):
 
 def tables_are_shown_as_text(browser, cluster):
     subprocess.run([cluster.programs / "memberlist-agent", "table", "set", *[HOSTILE_NAME] * 3,
-                    "--http", urllib.parse.urlsplit(cluster.url).netloc], check=True)
+                    "--control", cluster.control("cpp-1")], check=True)
     shows(browser, "a table's name, key and value are shown as text",
           f"document.querySelector('.tables:not([hidden])')?.innerText.split({json.dumps(HOSTILE_NAME)}).length === 4")
     assert browser.evaluate("document.querySelectorAll('img').length") == 0

@@ -3,12 +3,12 @@ import contextlib
 import http.client
 import json
 import signal
+import socket
 import tempfile
-import urllib.parse
 
 from cluster import LIMIT
 
-TOKEN = "the-page-does-not-have-this-token"
+TOKEN = "the-password-of-the-page"
 PANEL = "document.querySelector('.tables').innerText"
 VALUES_IN_VIEW = """[...document.querySelectorAll('#tables td:last-child')].filter(cell => {
     const box = cell.getBoundingClientRect();
@@ -16,21 +16,23 @@ VALUES_IN_VIEW = """[...document.querySelectorAll('#tables td:last-child')].filt
 }).length"""
 
 
-def fill(url, table, entries):
-    address = urllib.parse.urlsplit(url).netloc
-    with contextlib.closing(http.client.HTTPConnection(address, timeout=LIMIT)) as agent:
-        for key, value in entries:
+def fill(control, table, entries):
+    for key, value in entries:
+        with contextlib.closing(http.client.HTTPConnection("localhost")) as agent:
+            agent.sock = socket.socket(socket.AF_UNIX)
+            agent.sock.settimeout(LIMIT)
+            agent.sock.connect(control)
             agent.request("POST", "/v1/table/set", json.dumps({"table": table, "key": key, "value": value}).encode(),
-                          {"Content-Type": "application/json", "Authorization": f"Bearer {TOKEN}"})
+                          {"Content-Type": "application/json"})
             answer = agent.getresponse().read()
             assert json.loads(answer).get("set"), answer
 
 
-def register_services(urls):
+def register_services(controls):
     """Four at each agent."""
-    for host, url in enumerate(urls, 11):
+    for host, control in enumerate(controls, 11):
         ports = {"api": 8443, "cache": 6379, "search": 9200, "web": 8080}
-        fill(url, "services", [(name, f"10.0.0.{host}:{port}") for name, port in ports.items()])
+        fill(control, "services", [(name, f"10.0.0.{host}:{port}") for name, port in ports.items()])
 
 
 def says(browser, text):
@@ -51,8 +53,8 @@ def fits_all_screens(browser, images, name):
             browser.screenshot(images / f"tables-{name}-{width}.png")
 
 
-def any_entry_can_be_found(browser, url, size, images):
-    fill(url, "accounts", ((f"user/{number:05}", f"shard-{number % 10}") for number in range(size)))
+def any_entry_can_be_found(browser, control, size, images):
+    fill(control, "accounts", ((f"user/{number:05}", f"shard-{number % 10}") for number in range(size)))
     says(browser, f"{size:,} entries; the first 50 are shown")
     fits_all_screens(browser, images, size)
     search(browser, f"USER/{size - 1:05} shard")
@@ -81,27 +83,27 @@ def readiness_is_shown(browser, cluster, holder, images):
     fits_all_screens(browser, images, "incomplete")
 
 
-def a_token_guards_the_search(browser, url):
-    fill(url, "guarded", ((f"user/{number:02}", "v") for number in range(60)))
-    browser.open(url)
+def the_token_is_the_password(browser, control, url):
+    fill(control, "guarded", ((f"user/{number:02}", "v") for number in range(60)))
+    browser.open(url.replace("://", f"://operator:{TOKEN}@"))
     says(browser, "60 entries")
-    search(browser, "USER/4")
-    says(browser, "finds 10 of 60 entries; only the first 50 are searched")
     search(browser, "user/59")
-    says(browser, "finds 0 of 60 entries; only the first 50 are searched")
+    says(browser, "finds 1 of 60 entries")
+    browser.wait_for("the events arrive", "document.querySelector('#connection').innerText === 'live'")
 
 
 def check(browser, cluster, size, images):
-    holder = cluster.start("cpp-2", "--http", "127.0.0.1:0", "--table-own-entries", str(size))
+    controls = [cluster.control(f"cpp-{number}") for number in (1, 2, 3)]
+    holder = cluster.start("cpp-2", "--http", "127.0.0.1:0", "--control", controls[1], "--table-own-entries", str(size))
     url = holder.url()
     with tempfile.NamedTemporaryFile(buffering=0) as token:
         token.write(TOKEN.encode())
-        guarded_url = cluster.start("cpp-3", "--http", "127.0.0.1:0", "--http-token-file", token.name).url()
-    register_services([cluster.url, url, guarded_url])
+        guarded_url = cluster.start("cpp-3", "--http", "127.0.0.1:0", "--control", controls[2], "--http-token-file", token.name).url()
+    register_services(controls)
     browser.open(url)
     says(browser, "services caught up 12 entries")
     fits_all_screens(browser, images, "12")
     browser.wait_for("12 entries are in view without scrolling", f"{VALUES_IN_VIEW} === 12")
-    any_entry_can_be_found(browser, url, size, images)
+    any_entry_can_be_found(browser, controls[1], size, images)
     readiness_is_shown(browser, cluster, holder, images)
-    a_token_guards_the_search(browser, guarded_url)
+    the_token_is_the_password(browser, controls[2], guarded_url)

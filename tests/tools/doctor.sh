@@ -8,6 +8,7 @@ source "$(dirname "$0")/../support/shell_tests.sh"
 source "$(dirname "$0")/../support/certificates.sh"
 
 bin=$1 part=$2
+[[ "$part" != network ]] || export MEMBERLIST_ALLOW_PLAINTEXT=1
 program=$bin/memberlist-agent
 for needed in "$program" "$bin/go-peer"; do need_program "$needed"; done
 key=AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=   # the bytes 0, 1, 2, ...

@@ -39,7 +39,7 @@ post='import http.client, sys
 connection = http.client.HTTPConnection(sys.argv[1])
 connection.request("POST", "/v1/cluster-access", "{}", {"Content-Type": "application/json"})
 print(connection.getresponse().status)'
-expect "clients of --http get no keys" 0 "^404$" python3 -c "$post" "$http"
+expect "clients of --http get no keys" 0 "^403$" python3 -c "$post" "$http"
 chmod g+rw "$socket"
 refuses "nor does anyone while other users may open the socket" "keeps its keys" "pass TARGET" doctor
 chmod g-rw "$socket"

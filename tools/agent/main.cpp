@@ -5,6 +5,7 @@
 #include "agent/system/child_processes.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/process_settings.hpp"
+#include "cli/taken_arguments.hpp"
 #include "files/standard_streams.hpp"
 
 int main(int argc, char** argv) {
@@ -13,7 +14,7 @@ int main(int argc, char** argv) {
     apply_process_settings();
     ExitCode code = ExitCode::failure;
     try {
-        auto parsed = follow_command_line({argv, argv + argc});
+        auto parsed = follow_command_line(memberlist::tools::TakenArguments(argc, argv).words());
         auto* const options = std::get_if<Options>(&parsed);
         code = options != nullptr ? run_agent(std::move(*options)) : std::get<ExitCode>(parsed);
     } catch (const std::bad_alloc&) {

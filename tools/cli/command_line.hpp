@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cli/manual.hpp"
+#include "cli/taken_arguments.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/result.hpp"
 
@@ -38,14 +39,15 @@ struct Tool {
 
 // Parses the command line and runs `tool`. Returns the exit code for main().
 template <class Options>
-int run_tool(const Tool<Options>& tool, int argc, const char* const* argv) {
+int run_tool(const Tool<Options>& tool, int argc, char** argv) {
+    const TakenArguments arguments(argc, argv);
     return run_tool(tool.program, [&] {
         CLI::App app("", tool.program);
         app.allow_windows_style_options(false);  // the same command lines on every system
         set_manual(app, tool.manual());
         Options options;
         tool.add_options(app, options);
-        if (const auto done = parse_arguments(app, argc, argv)) return *done;
+        if (const auto done = parse_arguments(app, argc, arguments.argv())) return *done;
         return tool.run(options);
     });
 }

@@ -1,3 +1,7 @@
+#include "cli/taken_arguments.hpp"
 #include "debug/codec_app.hpp"
 
-int main(int argc, char** argv) { return memberlist::tools::run_codec(argc, argv); }
+int main(int argc, char** argv) {
+    using namespace memberlist::tools;
+    return run_codec(argc, TakenArguments(argc, argv).argv());
+}

@@ -4,6 +4,7 @@
 # itself sees none of it, and two runs do not meet although their hosts have the same addresses.
 # Faults are iptables rules in the hosts.
 
+export MEMBERLIST_ALLOW_PLAINTEXT=1   # most clusters on these hosts have no key
 network=interop-$$
 hosts=()                      # the names of their nodes, in order
 declare -A host_ip=()

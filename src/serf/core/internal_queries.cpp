@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/key_note.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
 #include "serf/core/codec.hpp"
@@ -82,7 +83,11 @@ InternalQueries::Answer InternalQueries::change_keys(TimePoint now, const QueryM
         refusal = message_of(changed.error());
     }
     log_change(now, query, refusal);
-    return {key_response(!refusal, refusal.value_or("")), !refusal};
+    if (refusal) return {key_response(false, *refusal)};
+    // Go differs: a node without a keyring file confirms in silence. Go's members only log the
+    // message of a success, while our agent stops a rotation to a key that nobody else knows.
+    const bool is_unsaved = query.name == query_install_key && !context_.config.saves_keys;
+    return {key_response(true, is_unsaved ? unsaved_key_note : ""), true};
 }
 
 // Go: internal_query.go handleInstallKey, handleUseKey and handleRemoveKey. Difference: any member
@@ -100,20 +105,27 @@ void InternalQueries::log_change(TimePoint now, const QueryMessage& query,
 
 Result<void> InternalQueries::change_key(std::string_view name, BytesView key) {
     Keyring& keyring = *context_.config.keyring;
-    if (name == query_install_key) {
-        if (has_room_for(key)) return keyring.add(key);
-        context_.limits.note(Limit::keys);
-        return Error{Errc::limit_exceeded, "the keyring has " + std::to_string(CoreLimits::keys) +
-                                               " keys or more; remove those that are not in use"};
-    }
+    if (name == query_install_key) return install_key(key);
     if (name == query_use_key) return keyring.use(key);
     return keyring.remove(key);
 }
 
-bool InternalQueries::has_room_for(BytesView key) const {
-    const std::vector<Bytes> keys = context_.config.keyring->keys();
-    const auto is_same = [key](const Bytes& known) { return std::ranges::equal(known, key); };
-    return keys.size() < CoreLimits::keys || std::any_of(keys.begin(), keys.end(), is_same);
+Result<void> InternalQueries::install_key(BytesView key) {
+    Keyring& keyring = *context_.config.keyring;
+    const std::vector<Bytes> keys = keyring.keys();
+    if (std::ranges::any_of(keys, [key](const Bytes& known) { return std::ranges::equal(known, key); }))
+        return {};
+    if (keys.size() >= CoreLimits::keys) {
+        context_.limits.note(Limit::keys);
+        return Error{Errc::limit_exceeded, "the keyring has " + std::to_string(CoreLimits::keys) +
+                                               " keys or more; remove those that are not in use"};
+    }
+    auto added = keyring.add(key);
+    if (added && !context_.config.saves_keys)
+        context_.log(LogLevel::warn,
+                     "The cluster's new key is not saved, and is lost when this node restarts; add it to the "
+                     "node's configuration before then, or use a keyring file");
+    return added;
 }
 
 // Encodes an answer that lists as many of our keys as fit into `bytes_max`.

@@ -37,7 +37,7 @@ private:
     Answer change_keys(TimePoint now, const QueryMessage& query);
     void log_change(TimePoint now, const QueryMessage& query, const std::optional<std::string>& refusal);
     Result<void> change_key(std::string_view name, BytesView key);
-    bool has_room_for(BytesView key) const;
+    Result<void> install_key(BytesView key);
     Bytes list_keys(std::size_t bytes_max) const;
 
     Context& context_;

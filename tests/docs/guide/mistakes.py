@@ -279,6 +279,7 @@ def main():
         print("\n*** SKIPPED: this needs go-peer, ip, iptables and nsenter ***\n")
         return 77
     network.enter()
+    ENVIRONMENT["MEMBERLIST_ALLOW_PLAINTEXT"] = "1"
     ENVIRONMENT["PATH"] = f"{programs}:{ENVIRONMENT['PATH']}"
     with ThreadPoolExecutor(ROWS_AT_ONCE) as pool:
         results = list(pool.map(check, rows))

@@ -20,9 +20,13 @@ LIMIT = 120
 AGENT = f"{sys.argv[1]}/memberlist-agent"
 
 
+def control(host):
+    return f"{temporary}/{host}.sock"
+
+
 def start_agent(host):
     # No member fails, so only its time to live can end an entry.
-    return processes.start([AGENT, "--name", f"n{host}", "--bind", f"127.0.0.{host}", "--http", f"127.0.0.{host}:8080",
+    return processes.start([AGENT, "--name", f"n{host}", "--bind", f"127.0.0.{host}", "--control", control(host),
                             "--join", "127.0.0.1", "--suspicion-mult", "100"], os.devnull, env=processes.ENVIRONMENT)
 
 
@@ -30,7 +34,7 @@ class Service:
     def __init__(self, folder, host, address):
         self.output, self.log = folder / f"{address}.out", folder / f"{address}.log"
         dead_proxy = {"http_proxy": "http://127.0.0.1:9", "no_proxy": ""}
-        self.process = processes.start([sys.executable, SERVICE, f"127.0.0.{host}:8080", address],
+        self.process = processes.start([sys.executable, SERVICE, control(host), address],
                                        self.log, self.output, env=os.environ | dead_proxy)
 
     def lists(self):
@@ -41,7 +45,7 @@ class Service:
 
 
 def entries_at(host):
-    return subprocess.run([AGENT, "table", "list", "web", "--sync=false", "--http", f"127.0.0.{host}:8080"],
+    return subprocess.run([AGENT, "table", "list", "web", "--sync=false", "--control", control(host)],
                           capture_output=True, text=True, check=False).stdout
 
 
@@ -51,7 +55,7 @@ def services_follow_each_other(folder):
     seed, agent = start_agent(1), start_agent(2)
     processes.wait_until("the seed has entries", lambda: "a:80" in entries_at(1), LIMIT)
     # This entry cannot expire while its agent is paused.
-    subprocess.run([AGENT, "table", "set", "web", "fixed:80", "up", "--http", "127.0.0.1:8080"], check=True)
+    subprocess.run([AGENT, "table", "set", "web", "fixed:80", "up", "--control", control(1)], check=True)
     for service in (a, b):
         service.wait_for("a:80", "b:80", "c:80", "fixed:80")
 

@@ -61,6 +61,28 @@ TEST_CASE_METHOD(Host, "after a rotation, a node starts with the keys of its fil
     CHECK(warnings == (is_complete ? 1 : 0));
 }
 
+#ifndef _WIN32
+TEST_CASE_METHOD(Host, "a keyring file that everybody can read opens, and is closed to them by a change") {
+    folder.write(R"(["AQEBAQEBAQEBAQEBAQEBAQ=="])", "keys");
+    fs::permissions(config.keyring_file, static_cast<fs::perms>(0664));
+    REQUIRE(start().install_key(key(2)));
+    CHECK(fs::status(config.keyring_file).permissions() == static_cast<fs::perms>(0660));
+}
+#endif
+
+TEST_CASE_METHOD(Host, "only a node that does not save a new key says so, and warns once of it") {
+    const bool saves = GENERATE(false, true);
+    if (!saves) config.keyring_file.clear();
+    config.node.log = [this](const LogRecord& line) {
+        if (line.level == LogLevel::warn && line.message.find("not saved") != std::string_view::npos)
+            ++unsaved;
+    };
+    Serf node = start();
+    for (const Bytes& installed : {key(1), key(2), key(2)})
+        CHECK(node.install_key(installed).value().messages.empty() == saves);
+    CHECK(unsaved == (saves ? 0 : 1));
+}
+
 TEST_CASE_METHOD(Host, "a keyring file needs no other key, and may be saved on Windows") {
     folder.write("\xef\xbb\xbf[\r\n\"AgICAgICAgICAgICAgICAg==\"\r\n]\r\n", "keys");
     config.node.secret_key.clear();

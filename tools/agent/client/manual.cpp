@@ -24,8 +24,8 @@ tools::Manual agent_manual() {
             "them.",
         .sections =
             {{"SIGNALS",
-              "  SIGHUP           reads --meta-file, --keys-file, --tags-file and the TLS files again,\n"
-              "                   and the tags, handlers and log level of --config\n"
+              "  SIGHUP           reads --meta-file, --raw-meta-file, --keys-file, --tags-file and the\n"
+              "                   TLS files again, and the tags, handlers and log level of --config\n"
               "  SIGUSR1          prints all members and the counters\n"
               "  SIGINT, SIGTERM  leave the cluster and exit; a second signal exits at once"},
              {"FILES",

@@ -29,6 +29,7 @@ struct CommandContext {
     std::optional<serf::Serf> serf = {};  ///< Set only with --serf.
     /// The path from --tags-file; empty without that option.
     std::string tags_file = {};
+    bool saves_keys = false;    ///< Whether changed keys go to a --keyring-file.
     bool is_in_consul = false;  ///< Whether the agent runs with --consul.
     /// The port for seeds that name none, if the node's transport has its own default.
     std::optional<std::uint16_t> seed_port = {};

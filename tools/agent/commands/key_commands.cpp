@@ -1,5 +1,8 @@
 #include "agent/commands/key_commands.hpp"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "agent/commands/key_rotation.hpp"
@@ -7,6 +10,7 @@
 #include "agent/options/consul_options.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/wiped.hpp"
+#include "base/key_note.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/rpc/key_answers.hpp"
@@ -111,13 +115,21 @@ Result<Json> reported(const CommandContext& node, const Result<serf::KeyReport>&
     if (!report->is_complete() && !is_partial) return incomplete(serf_in(node), *report);
     Json list = complete_list(serf_in(node), *report);
     if (node.is_in_consul) list["warning"] = one_pool_warning;
+    std::map<std::string, std::string> refusals;
+    for (const auto& [member, message] : report->messages) {
+        if (message == unsaved_key_note) {
+            list["unsaved"].push_back(status::name_text(member));
+        } else {
+            refusals.emplace(member, message);
+        }
+    }
     if (!is_partial) return list;
     Json& confirmed = list["confirmed"] = Json::array();
     for (const std::string& member : report->answered) {
-        if (!report->messages.contains(member)) confirmed.push_back(status::name_text(member));
+        if (!refusals.contains(member)) confirmed.push_back(status::name_text(member));
     }
     Json& refused = list["refused"] = Json::object();
-    for (const auto& [member, message] : report->messages) refused[status::name_text(member)] = message;
+    for (const auto& [member, message] : refusals) refused[status::name_text(member)] = message;
     return list;
 }
 
@@ -220,7 +232,18 @@ std::vector<std::string> notes_on_keys(const Json& answer) {
     return {};
 }
 
+// The shell creates the file of `keygen >FILE` with the umask, which usually lets everybody read it.
+// A file that others cannot use keeps its mode, because its group may have been chosen for an agent.
+void keep_output_from_others() {
+    struct stat file {};
+    if (::fstat(STDOUT_FILENO, &file) != 0 || !S_ISREG(file.st_mode) || (file.st_mode & S_IRWXO) == 0) return;
+    if (::fchmod(STDOUT_FILENO, file.st_mode & S_IRWXU) != 0)
+        print_warning("other users can read the key's file, and its mode cannot be changed: " +
+                      std::generic_category().message(errno));
+}
+
 Result<void> print_new_key(const CallAgent&, const Json&) {
+    keep_output_from_others();
     auto key = generate_key();
     if (!key) return key.error();
     const Wiped bytes(std::move(*key));
@@ -384,8 +407,8 @@ std::vector<Command> key_commands() {
          .serf_client = {ask_key_change<KeyStep::remove>, std::vector{cluster_key},
                          "Remove a key from all members"}},
         {.name = "keys rotate",
-         .help = "Give the cluster a new key. Waits for all members that this agent has seen since it "
-                 "started, unless they have left",
+         .help = "Give the cluster a new key, which each agent keeps in its --keyring-file. Waits for all "
+                 "members that this agent has seen since it started, unless they have left",
          .arguments = {{"resume", Arg::option,
                         "Resume an interrupted rotation to the key with this fingerprint", Needs::agent,
                         "FINGERPRINT", check_resumed},

@@ -35,7 +35,25 @@ Result<void> check_may_rotate(const CallAgent& call) {
     if (!info) return info.error();
     if (info->contains(Json::json_pointer("/agent/consul"))) return key_rotation_refused();
     if (info->value(Json::json_pointer("/serf/encrypted"), "true") == "false") return not_encrypting();
+    if (info->value(Json::json_pointer("/agent/saves_keys"), "true") == "false")
+        return Error{Errc::invalid_argument,
+                     "this agent would lose the new key at its next restart; start all agents with "
+                     "--keyring-file, as a regular file, before you rotate the key"};
     return {};
+}
+
+// Nobody knows the new key, so a member that restarts without it would be cut off for good, and
+// would accept the old key again.
+Result<void> check_all_save(const Json& installed, const std::string& fingerprint) {
+    std::string members;
+    for (const Json& name : installed.value("unsaved", Json::array()))
+        members += ' ' + name.get<std::string>();
+    if (members.empty()) return {};
+    return Error{Errc::remote_error,
+                 "the new key is not in use, because these members cannot save keys:" + members +
+                     ". Restart them with --keyring-file (in a program: keyring_file). Then run: keys rotate "
+                     "--resume " +
+                     fingerprint};
 }
 
 }  // namespace
@@ -55,8 +73,12 @@ Result<bool> KeyRotation::advance() {
     if (!is_new && !lists(*before, fingerprint_))
         return Error{Errc::unknown_key, "no member has a key with this fingerprint"};
     if (is_new) report_once("fingerprint of the new key: " + fingerprint_);
-    if (!everybody_confirms("keys install", *key_, {"has the new key", "all members have the new key"}) ||
-        !everybody_confirms("keys use", *key_,
+    const auto installed = take_step("keys install", *key_);
+    if (installed) {
+        if (auto saved = check_all_save(*installed, fingerprint_); !saved) return saved.error();
+    }
+    if (!everybody_confirms(installed, {"has the new key", "all members have the new key"}) ||
+        !everybody_confirms(take_step("keys use", *key_),
                             {"encrypts with the new key", "all members encrypt with the new key"}))
         return false;
     return remove_old_keys();
@@ -104,8 +126,11 @@ bool KeyRotation::lists(const Json& keys, const std::string& fingerprint) {
                        [&](const Json& entry) { return entry.at("key") == fingerprint; });
 }
 
-bool KeyRotation::everybody_confirms(const std::string& command, const std::string& key, const Done& done) {
-    const auto answer = call_(command, {{"key", key}, {"partial", true}});
+Result<Json> KeyRotation::take_step(const std::string& command, const std::string& key) const {
+    return call_(command, {{"key", key}, {"partial", true}});
+}
+
+bool KeyRotation::everybody_confirms(const Result<Json>& answer, const Done& done) {
     if (!answer) {
         report_once(answer.error().message());
         return false;
@@ -143,7 +168,7 @@ bool KeyRotation::remove_others(const Json& keys) {
     others.erase(fingerprint_);
     return std::all_of(others.begin(), others.end(), [this](const std::string& other) {
         return everybody_confirms(
-            "keys remove", other,
+            take_step("keys remove", other),
             {"no longer has the key " + other, "no member has the key " + other + " any more"});
     });
 }

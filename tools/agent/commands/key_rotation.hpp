@@ -35,7 +35,9 @@ public:
     // Runs as many steps as possible. Returns true when the rotation is complete, and false if a
     // member is missing or has refused: then call it again. The first report has the fingerprint of
     // a new key. Errors:
-    // - `invalid_argument`: the agent runs without --serf or a key, or with --consul.
+    // - `invalid_argument`: the agent runs without --serf, a key or --keyring-file, or with
+    //   --consul.
+    // - `remote_error`: a member says that it does not save its keys.
     // - `unknown_key`: no member has a key with this fingerprint.
     // - Any error of the command `keys`.
     Result<bool> advance();
@@ -47,7 +49,8 @@ private:
         std::string each;
         std::string all;
     };
-    bool everybody_confirms(const std::string& command, const std::string& key, const Done& done);
+    Result<Json> take_step(const std::string& command, const std::string& key) const;
+    bool everybody_confirms(const Result<Json>& answer, const Done& done);
     bool is_complete(const Json& answer, const std::string& step = {});
     bool has_confirmed(const std::string& member, const std::string& step) const;
     Result<Json> list_all_keys() const;

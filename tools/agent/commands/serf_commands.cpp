@@ -152,7 +152,12 @@ Json with_both_spellings(const std::map<std::string, Section>& sections) {
     return info;
 }
 
-Result<Json> show_info(CommandContext& node, const Json&) { return with_both_spellings(agent_info(node)); }
+// `saves_keys` is for `keys rotate`. The RPC leaves it out, because `serf info` prints every field.
+Result<Json> show_info(CommandContext& node, const Json&) {
+    Json info = with_both_spellings(agent_info(node));
+    if (node.keyring != nullptr) info["agent"]["saves_keys"] = node.saves_keys ? "true" : "false";
+    return info;
+}
 
 Result<Json> ask_info(serf::RpcClient& agent, const Json&) {
     return agent.info().transform(with_both_spellings);

@@ -153,7 +153,11 @@ constexpr Argument mark_existing{"mark", Arg::flag,
 
 std::vector<Command> table_commands() {
     return {
-        {.name = "table", .help = "List the open tables", .open_to = Readers::this_host, .run = describe_tables, .print = print_tables},
+        {.name = "table",
+         .help = "List the open tables",
+         .open_to = Readers::this_host,
+         .run = describe_tables,
+         .print = print_tables},
         {.name = "table set",
          .help = "Set an entry of this member",
          .arguments = {table_name, entry_key, entry_value, entry_value_base64, entry_ttl},

@@ -68,7 +68,8 @@ bool is_from_this_host(const HttpRequest& request) {
            request.client == IpAddress::parse("::1").value();
 }
 
-std::optional<Refusal> check_permission(const AccessRules& rules, const HttpRequest& request, Readers open_to) {
+std::optional<Refusal> check_permission(const AccessRules& rules, const HttpRequest& request,
+                                        Readers open_to) {
     if (!request.only_looks()) open_to = Readers::nobody;
     if (open_to == Readers::everybody) return std::nullopt;
     if (!rules.token.empty()) return check_token(rules.token, request);

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "agent/options/option_table.hpp"
-#include "agent/system/error_output.hpp"
 #include "cli/arguments.hpp"
 #include "files/saved_text.hpp"
 #include "text/text_codec.hpp"
@@ -127,7 +126,9 @@ ConfigEntries toml_entries(const OptionTable& table, const std::string& text, co
             if (auto values = values_for(option, key, value); !values.empty())
                 entries.push_back({option.name(), std::move(values), key_in_file(key.str(), path)});
             else if (is_protection(option.name()))
-                complain(key_in_file(key.str(), path) + " is empty, so it is ignored and protects nothing");
+                throw error_at(key.source(),
+                               "'" + std::string(key.str()) +
+                                   "' is empty, so it protects nothing; fill it in or remove it");
         }
     } catch (const toml::parse_error& error) {
         const bool is_bare = has_bare_value(text, error.source().begin.line);

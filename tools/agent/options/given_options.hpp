@@ -55,6 +55,9 @@ struct ConfigSources {
     /// Maps each given option to its ConfigEntry::origin.
     std::map<std::string, std::string> origins;
     std::vector<std::string> warnings;  ///< Warnings about settings that are ignored.
+    /// The origin of an empty key, which usually means that a secret is missing. Only set if the
+    /// node does not encrypt.
+    std::string empty_key;
 
     // How a message names the option: "--bind", or "'bind' in agent.toml".
     std::string origin_of(const std::string& option) const;

@@ -11,15 +11,23 @@ namespace memberlist::agent {
 
 namespace {
 
-// Warns that `origin` gives an empty key for `option`, which usually means that a secret is
-// missing. There is no warning if another source has supplied the key.
-void note_empty_key(std::string_view option, const std::string& origin, Options& options) {
+// Handles the empty value that `origin` gives for `option`, which usually means that a secret or a
+// list of seeds was lost on its way. It does not matter if another source has supplied a value.
+Result<void> note_empty_value(std::string_view option, const std::string& origin, Options& options) {
+    if (option == "--join") {
+        if (!options.config.seeds.empty()) return {};
+        return Error{Errc::invalid_argument,
+                     origin +
+                         " has an empty seed, and there is no other; name a member, or remove the "
+                         "setting to start a new cluster"};
+    }
     if (option == "--rpc-auth") {
-        if (!options.serf.rpc.empty() && options.serf.rpc_key.empty())
+        if (options.serf.has_open_rpc())
             options.sources.warnings.push_back(origin + " is empty, so the RPC needs no key");
     } else if (!options.config.keyring && !options.route.tls) {
-        options.sources.warnings.push_back(origin + " is empty, so this node does not encrypt");
+        options.sources.empty_key = origin;
     }
+    return {};
 }
 
 bool is_set_but_empty(const std::string& variable) {
@@ -40,9 +48,7 @@ bool names_empty_file(const char* variable) {
     return text && trimmed(*text).empty();
 }
 
-void note_empty_variables(Options& options) {
-    if (is_set_but_empty("MEMBERLIST_ENCRYPT")) note_empty_key("--encrypt", "MEMBERLIST_ENCRYPT", options);
-    if (is_set_but_empty("SERF_RPC_AUTH")) note_empty_key("--rpc-auth", "SERF_RPC_AUTH", options);
+void note_empty_consul_variables(Options& options) {
     if (!options.serf.consul.needs_api()) return;
     if (names_empty_file("CONSUL_HTTP_TOKEN_FILE"))
         options.sources.warnings.emplace_back(
@@ -60,8 +66,7 @@ Result<void> note_unsupported(const ConfigEntry& entry, Options& options) {
     const std::string& name = entry.values.front();
     for (const SerfSetting& setting : serf_settings()) {
         if (setting.key != name && setting.flag != name) continue;
-        if (setting.supplies_key()) note_empty_key(setting.option, entry.origin, options);
-        if (!setting.option.empty()) continue;
+        if (!setting.option.empty()) return note_empty_value(setting.option, entry.origin, options);
         const std::string advice(setting.text);
         if (name == "discover" && options.config.seeds.empty() && options.serf.snapshot.empty())
             return Error{Errc::invalid_argument, entry.origin + " cannot be used: " + advice};
@@ -76,8 +81,12 @@ Result<void> note_ignored_settings(const ConfigEntries& unsupported, Options& op
     for (const ConfigEntry& entry : unsupported) {
         if (auto noted = note_unsupported(entry, options); !noted) return noted;
     }
-    note_empty_variables(options);
-    return {};
+    if (is_set_but_empty("SERF_RPC_AUTH") && options.serf.has_open_rpc())
+        return Error{Errc::invalid_argument,
+                     "SERF_RPC_AUTH is empty; set it to the RPC's key, or unset it for an RPC without a key"};
+    note_empty_consul_variables(options);
+    if (!is_set_but_empty("MEMBERLIST_ENCRYPT")) return {};
+    return note_empty_value("--encrypt", "MEMBERLIST_ENCRYPT", options);
 }
 
 }  // namespace memberlist::agent

@@ -2,6 +2,8 @@
 
 #include <sys/stat.h>
 
+#include <set>
+
 #include "files/key_files.hpp"
 #include "memberlist/keyring.hpp"
 
@@ -15,17 +17,30 @@ Result<Keys> read_keys(const std::string& path, Pipes pipes) {
     return Keys(std::move(*keys));
 }
 
+// Only the first key's place matters, and repeating a key changes nothing.
+bool are_same_keys(const std::vector<Bytes>& a, const std::vector<Bytes>& b) {
+    const auto views_of = [](const std::vector<Bytes>& keys) {
+        std::set<std::string_view> views;
+        for (const Bytes& key : keys) views.insert(as_text(key));
+        return views;
+    };
+    return views_of(a) == views_of(b) && a.front() == b.front();
+}
+
 }  // namespace
 
 Result<Keys> read_keys_file(const std::string& path) { return read_keys(path, Pipes::read); }
 
-Result<std::size_t> reread_keys_file(const std::string& path, Keyring& ring) {
-    const auto keys = read_keys(path, Pipes::refuse);
+Result<void> KeysFile::reread() {
+    auto keys = read_keys(path_, Pipes::refuse);
     if (!keys) return keys.error();
-    if (auto replaced = ring.replace(**keys); !replaced) return replaced.error();
-    const Keys now(ring.keys());
-    return now->size();
+    if (are_same_keys(**keys, *last_read_)) return {};
+    if (auto replaced = ring_->replace(**keys); !replaced) return replaced;
+    last_read_.swap(*keys);
+    return {};
 }
+
+bool KeysFile::has_keys_of_ring() const { return are_same_keys(*Keys(ring_->keys()), *last_read_); }
 
 bool is_open_to_everyone(const std::string& path) {
     struct stat status {};

@@ -2,6 +2,7 @@
 // keys of a cluster. Programs that use the library call Keyring themselves.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -15,9 +16,26 @@ using Keys = Wiped<std::vector<Bytes>>;
 // Reads one key per line; see tools::read_key_lines().
 Result<Keys> read_keys_file(const std::string& path);
 
-// Makes `ring` hold exactly the keys of the file: adds new keys, makes the first key primary and
-// removes the others. Returns the number of keys. After an error the ring is unchanged.
-Result<std::size_t> reread_keys_file(const std::string& path, Keyring& ring);
+// The file of --keys-file in a running agent. Not thread-safe.
+class KeysFile {
+public:
+    // `ring` has the keys that were read from `path`, and nothing has changed it since.
+    KeysFile(std::string path, std::shared_ptr<Keyring> ring)
+        : path_(std::move(path)), ring_(std::move(ring)), last_read_(ring_->keys()) {}
+
+    // If the file's keys have changed since they were last read, makes the ring hold exactly these.
+    // Otherwise, the ring keeps what commands or the cluster have made of it, so that a reload for
+    // another reason undoes no rotation. After an error, the ring is unchanged.
+    Result<void> reread();
+    // Whether a restart would give the node the keys that it has, if the file stays as it was read.
+    bool has_keys_of_ring() const;
+    std::size_t keys_in_ring() const { return Keys(ring_->keys())->size(); }
+
+private:
+    const std::string path_;
+    const std::shared_ptr<Keyring> ring_;
+    Keys last_read_;
+};
 
 // Whether every user of this host may read or change the file.
 bool is_open_to_everyone(const std::string& path);

@@ -26,12 +26,14 @@ void warn_about_extras(const std::string& path, std::string_view meta) {
 
 }  // namespace
 
-Result<std::string> read_meta_file(const std::string& path, Pipes pipes) {
+Result<std::string> read_meta_file(const std::string& path, MetaForm form, Pipes pipes) {
     auto bytes = read_file(path, small_file_bytes_max, pipes);
     if (!bytes) return bytes;
-    if (!is_text(*bytes)) return parse_meta(*bytes);
-    auto text = decode_text(std::move(*bytes));
-    if (!text) return text;
+    if (form == MetaForm::raw) return parse_meta(*bytes);
+    auto text = decode_plain_text(std::move(*bytes));
+    if (!text)
+        return Error{text.error().code,
+                     text.error().message() + ", or use --raw-meta-file for binary metadata"};
     if (text->ends_with('\n')) text->pop_back();
     auto meta = parse_meta(*text);
     if (meta) warn_about_extras(path, *meta);

@@ -8,10 +8,13 @@
 
 namespace memberlist::agent {
 
-// Returns at most 512 bytes: binary data as it is, or text as decode_text() makes it, without its
-// final line break. Warns about surrounding white space and comments, because they become part of
-// the metadata.
-Result<std::string> read_meta_file(const std::string& path, Pipes pipes = Pipes::read);
+enum class MetaForm { text, raw };
+
+// Returns at most 512 bytes: those of the file if it is `raw`, or else its text, as
+// decode_plain_text() makes it, without the final line break. Warns about white space around the
+// text and about comments, because they become part of the metadata.
+Result<std::string> read_meta_file(const std::string& path, MetaForm form = MetaForm::text,
+                                   Pipes pipes = Pipes::read);
 
 // Refuses metadata that does not fit into the gossip packets of a node with this configuration.
 // The agent's delegate must not supply such metadata, which the node would refuse at every update.

@@ -2,6 +2,7 @@
 #include "agent/options/keys_file.hpp"
 #include "agent/options/meta_file.hpp"
 #include "agent/options/option_row.hpp"
+#include "cli/arguments.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::agent {
@@ -35,6 +36,23 @@ Result<void> read_seeds(Options& to, const std::string& text) {
     if (!seeds) return seeds.error();
     to.config.seeds.insert(to.config.seeds.end(), seeds->begin(), seeds->end());
     return {};
+}
+
+// `text` can come from the environment, so it may be any word.
+Result<void> read_allow_plaintext(Options& to, const std::string& text) {
+    const std::optional<bool> is_on = tools::read_switch(text);
+    if (!is_on) return must_be("1 or 0", text);
+    to.allows_plaintext = *is_on;
+    return {};
+}
+
+OptionValue takes_meta_file(MetaForm form) {
+    const auto read = [form](const std::string& path) { return read_meta_file(path, form); };
+    const auto store = [form](Options& to, std::string meta) {
+        to.meta = std::move(meta);
+        to.meta_form = form;
+    };
+    return takes_file(read, store, &Options::meta_file);
 }
 
 void use_versions(Options& to, const DelegateVersions& versions) {
@@ -86,33 +104,43 @@ OptionRows address_options() {
     };
 }
 
-OptionRows node_options() {
-    const auto read_meta = [](const std::string& path) { return read_meta_file(path); };
-    const auto use_tcp_pings = [](Options& to, bool yes) { to.config.disable_tcp_pings = !yes; };
+OptionRows encryption_options() {
     const auto use_own_cluster = [](Options& to, const std::string&) {
         to.is_own_cluster = true;
         return Result<void>();
     };
     return {
         {"Encryption", "--encrypt,--secret-key,--key", takes("BASE64", parse_keyring, &Config::keyring),
-         "Key of 16, 24 or 32 bytes, for AES-128, -192 or -256. Other users of this host can see it on the "
-         "command line; to hide it, use the environment variable MEMBERLIST_ENCRYPT or --keys-file",
+         "Key of 16, 24 or 32 bytes, for AES-128, -192 or -256. To keep it off the command line, "
+         "use the environment variable MEMBERLIST_ENCRYPT or --keys-file",
          {.environment_variable = "MEMBERLIST_ENCRYPT"}},
         {"Encryption", "--keys-file", takes_file(keyring_from_lines, &Config::keyring, &Options::keys_file),
-         "Read the encryption keys from this file, one per line. The first one encrypts; SIGHUP rereads it",
-         {.is_common = true, .excludes = {"--encrypt"}}},
+         "Read the encryption keys from this file, one per line. The first one encrypts. SIGHUP applies the "
+         "file's keys if they have changed", {.is_common = true, .excludes = {"--encrypt"}}},
+        {"Encryption", "--allow-plaintext", {"", read_allow_plaintext},
+         "Run without a key, although other hosts can join. Without a key, TLS or --allow-source, the agent "
+         "otherwise listens only on loopback. MEMBERLIST_ALLOW_PLAINTEXT=1 does the same",
+         {.is_common = true, .environment_variable = "MEMBERLIST_ALLOW_PLAINTEXT"}},
         {"Encryption", "--own-cluster", {"", use_own_cluster},
          "Promise that no other cluster has this --label and key, so that members reunite after a partition. "
          "It implies --has-own-key true, --doubt-early-verdicts true and --dead-node-reclaim-time 1s. Never "
          "use it in another program's cluster", {.excludes = {"--consul"}}},
+    };
+}
 
-        // The next three options exclude --serf, because Serf uses the metadata for its tags, and
+OptionRows node_options() {
+    const auto use_tcp_pings = [](Options& to, bool yes) { to.config.disable_tcp_pings = !yes; };
+    return {
+        // The next four options exclude --serf, because Serf uses the metadata for its tags, and
         // relays its messages itself.
         {"Messages", "--meta,--metadata", takes("TEXT", parse_meta, &Options::meta),
          "Metadata of this node, at most 512 bytes", {.is_common = true, .excludes = {"--serf"}}},
-        {"Messages", "--meta-file", takes_file(read_meta, &Options::meta, &Options::meta_file),
-         "Read the metadata from this file. SIGHUP rereads it",
+        {"Messages", "--meta-file", takes_meta_file(MetaForm::text),
+         "Read the metadata from this text file, without its last line break. SIGHUP rereads it",
          {.excludes = {"--meta", "--serf"}, .field = "metadata"}},
+        {"Messages", "--raw-meta-file", takes_meta_file(MetaForm::raw),
+         "Use this file as the metadata, byte for byte. SIGHUP rereads it",
+         {.excludes = {"--meta", "--meta-file", "--serf"}, .field = "metadata"}},
         {"Messages", "--relay", takes("BOOL", parse_bool, &Options::relays),
          "Forward, by gossip, the user messages that arrive in packets. "
          "Programs such as Alertmanager expect this of "

@@ -56,6 +56,7 @@ using OptionRows = std::vector<OptionRow>;
 // Each of these functions returns the definitions of one group of options.
 OptionRows source_options();
 OptionRows address_options();
+OptionRows encryption_options();
 OptionRows node_options();
 OptionRows transport_options();
 OptionRows output_options();

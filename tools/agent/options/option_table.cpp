@@ -52,8 +52,8 @@ std::vector<std::string> OptionRow::all_names() const {
 
 OptionTable::OptionTable() {
     for (const auto subject :
-         {source_options, address_options, transport_options, node_options, output_options, http_options,
-          serf_options, setting_options, consul_options, test_options})
+         {source_options, address_options, transport_options, encryption_options, node_options,
+          output_options, http_options, serf_options, setting_options, consul_options, test_options})
         std::ranges::move(subject(), std::back_inserter(rows_));
 }
 

@@ -39,8 +39,8 @@ struct SerfSetting {
 std::span<const SerfSetting> serf_settings();
 
 // A hidden option that collects the settings that have no effect, and may deserve a warning:
-// settings that we lack, and empty ones that should supply a key. Its values are their JSON keys or
-// flags.
+// settings that we lack, and empty ones that should supply a key or a seed. Its values are their
+// JSON keys or flags.
 inline constexpr const char* unsupported_option = "--serf-unsupported";
 inline constexpr const char* serf_defaults_option = "--serf-defaults";
 

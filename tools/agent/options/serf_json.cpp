@@ -155,7 +155,8 @@ Result<ConfigEntries> read_serf_json(const std::string& text, const std::string&
         const std::string origin = key_in_file(key, path);
         auto values = values_in(*setting, value);
         if (!values) return bad_json(origin + ": " + values.error().message());
-        if (values->empty() && setting->supplies_key())
+        const bool has_only_empty_seeds = setting->option == "--join" && !value.empty();
+        if (values->empty() && (setting->supplies_key() || has_only_empty_seeds))
             entries.push_back(
                 {.option = unsupported_option, .values = {std::string(setting->key)}, .origin = origin});
         if (values->empty()) continue;

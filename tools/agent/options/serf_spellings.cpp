@@ -69,8 +69,9 @@ public:
             // Drop empty items, but keep an empty path of a configuration file or folder. Dropping
             // that would silently start the agent as if its configuration were empty.
             if (!value.empty() || setting.key.empty()) arguments.push_back(option + '=' + value);
+            if (value.empty() && option == "--join") note_unsupported(setting);
         } else if (setting.option.empty()) {
-            if (!setting.is_unset_by(value)) arguments.push_back(option + '=' + std::string(setting.flag));
+            if (!setting.is_unset_by(value)) note_unsupported(setting);
         } else if (flag.has_two_dashes && value.empty() && setting.supplies_key()) {
             // An option for a secret key, typed with two dashes, is ours instead of Serf's, and our
             // parser must refuse its empty value. Pass the option and the value as separate
@@ -80,8 +81,7 @@ public:
             // If a flag is repeated, only its last use counts.
             std::erase_if(arguments,
                           [&](const std::string& other) { return other.starts_with(option + '='); });
-            if (value.empty() && setting.supplies_key())
-                arguments.push_back(unsupported_option + ('=' + std::string(setting.flag)));
+            if (value.empty() && setting.supplies_key()) note_unsupported(setting);
             if (setting.is_unset_by(value)) return;
             arguments.push_back(option + '=' +
                                 (is_flag && value == "true" ? std::string(setting.text) : value));
@@ -97,6 +97,10 @@ public:
     }
 
 private:
+    void note_unsupported(const SerfSetting& setting) {
+        arguments.push_back(unsupported_option + ('=' + std::string(setting.flag)));
+    }
+
     std::string role_;
 };
 

@@ -30,8 +30,8 @@ OptionRows source_options() {
         {"", unsupported_option, list_of("NAME"), "", {.is_only_typed = true}},
         {"Serf", serf_defaults_option, {"", used_earlier},
          "Run with the defaults of 'serf agent', as 'memberlist-agent agent' does. This implies --serf, "
-         "--seed-rejoin-interval 0, --event-handler-timeout 0, --rpc 127.0.0.1:7373 and --leave-on-terminate "
-         "false; the tags, seeds and handlers of all files and the command line add up"},
+         "--seed-rejoin-interval 0, --rpc 127.0.0.1:7373 and --leave-on-terminate false; the tags, "
+         "seeds and handlers of all files and the command line add up"},
         {"Addresses", "--iface", {"NAME", read_interface},
          "Listen on the address of this network interface, unless --bind has one"},
     };

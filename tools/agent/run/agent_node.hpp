@@ -13,6 +13,7 @@
 #include "agent/node/agent_readiness.hpp"
 #include "agent/node/peer_list.hpp"
 #include "agent/node/peer_observations.hpp"
+#include "agent/options/keys_file.hpp"
 #include "agent/options/options.hpp"
 #include "base/logger.hpp"
 
@@ -47,6 +48,7 @@ public:
     AgentReadiness readiness;
     const std::shared_ptr<PeerObservations> peers = std::make_shared<PeerObservations>();
     PeerList peer_list;
+    std::optional<KeysFile> keys_file;  ///< Only with --keys-file, and only for the thread of SIGHUP.
 
 private:
     // Whether a join has found that all seeds are this node itself, which is no failure. Logs that

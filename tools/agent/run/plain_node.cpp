@@ -111,11 +111,11 @@ public:
         return workers;
     }
 
-    // Rereads --meta-file. If the file cannot be used, the previous metadata stays.
+    // Rereads the file of metadata. If it cannot be used, the previous metadata stays.
     void reload(const CommandContext& /*node*/) override {
         if (options_.meta_file.empty()) return;
         if (const auto updated = update_meta(); !updated && updated.error().code != Errc::shutting_down)
-            complain("--meta-file " + options_.meta_file + ": " + updated.error().message());
+            complain(options_.option_behind("metadata") + ": " + updated.error().message());
     }
 
     Result<void> leave() override { return list_->leave(plain_leave_timeout); }
@@ -152,7 +152,7 @@ private:
 
     Result<void> update_meta() {
         constexpr std::chrono::seconds update_timeout{5};
-        const auto meta = read_meta_file(options_.meta_file, Pipes::refuse);
+        const auto meta = read_meta_file(options_.meta_file, options_.meta_form, Pipes::refuse);
         if (!meta) return meta.error();
         if (auto fits = check_meta(options_.config, *meta); !fits) return fits;
         delegate_->set_meta(*meta);

@@ -4,6 +4,7 @@
 #include "agent/node/test_traffic.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/options/option_sources.hpp"
+#include "agent/options/protection.hpp"
 #include "agent/run/agent_node.hpp"
 #include "agent/run/servers.hpp"
 #include "agent/system/user_signals.hpp"
@@ -66,14 +67,15 @@ std::shared_ptr<StopRequest> start_log_and_signals(Options& options, const std::
     return stop_request;
 }
 
-void reread_keys(const Options& options, EventPrinter& events) {
+void reread_keys(const Options& options, KeysFile& file, EventPrinter& events) {
     warn_about_permissions("--keys-file", options.keys_file, "keys");
-    const auto count = reread_keys_file(options.keys_file, *options.config.keyring);
-    if (count) {
-        events.print_keys(*count);
-    } else {
-        complain("--keys-file " + options.keys_file + ": " + count.error().message());
-    }
+    const std::string option = "--keys-file " + options.keys_file;
+    if (const auto read = file.reread(); !read) return complain(option + ": " + read.error().message());
+    if (!file.has_keys_of_ring())
+        complain(option +
+                 " has not changed, so the keys that commands have set stay; write them to the file "
+                 "before the agent restarts");
+    events.print_keys(file.keys_in_ring());
 }
 
 void reload_config(AgentNode& node, const CommandContext& context, const Options& options,
@@ -106,7 +108,7 @@ void reload(AgentNode& node, const CommandContext& context, const Options& optio
                  (options.serf.is_on ? "--tags-file" : "--meta-file") + " or --keys-file");
     }
     node.reload(context);
-    if (!options.keys_file.empty()) reread_keys(options, process.events);
+    if (process.keys_file) reread_keys(options, *process.keys_file, process.events);
     if (options.route.tls) reread_certificates(options);
 }
 
@@ -155,6 +157,7 @@ AgentProcess::AgentProcess(Options& options)
       peer_list(options.config, PeerList::usual_timeout, options.route),
       log_(options.config.log, options.config.log_level, options.config.name) {
     events.await_listening();
+    if (!options.keys_file.empty()) keys_file.emplace(options.keys_file, options.config.keyring);
     warn_about_permissions("--keys-file", options.keys_file, "keys");
     warn_about_permissions("--keyring-file", options.serf.keyring_file, "keys");
     warn_about_permissions("--http-token-file", options.http.token_file, "token");
@@ -188,6 +191,9 @@ CommandContext AgentProcess::control(const Memberlist& list, const Options& opti
 
 ExitCode run_agent(Options options) {
     AgentProcess process(options);
+    if (const auto safe = check_protection(options); !safe) return refuse(safe.error(), options);
+    if (!options.sources.empty_key.empty())
+        complain(options.sources.empty_key + " is empty, so this node does not encrypt");
     if (const auto usable = check_servers(options); !usable) return refuse(usable.error(), options);
     const auto node =
         options.serf.is_on ? make_serf_node(options, process) : make_plain_node(options, process);

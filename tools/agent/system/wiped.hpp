@@ -32,6 +32,8 @@ public:
     Wiped(Wiped&&) noexcept = default;
     Wiped& operator=(Wiped&&) = delete;
 
+    void swap(Wiped& other) noexcept { secret_.swap(other.secret_); }
+
     const Secret& operator*() const { return secret_; }
     const Secret* operator->() const { return &secret_; }
     Secret* operator->() { return &secret_; }

@@ -64,8 +64,6 @@ TEST_CASE("every command has a topic and one way to run, and no two share a rout
         CHECK(ways == 1);
         for (const std::string& path : command.paths()) CHECK(routes.emplace(command.changes, path).second);
     }
-    CHECK(is_private_path("/v1/keys"));
-    CHECK_FALSE(is_private_path("/v1/members"));
 }
 
 TEST_CASE("commands that name a member that has gone say how and when", "[tools]") {

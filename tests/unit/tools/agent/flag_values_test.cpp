@@ -16,6 +16,11 @@ TEST_CASE("an address without a port has the usual one", "[tools]") {
     CHECK(parse_bind_address("10.0.0.1:0")->port == 0);
 }
 
+TEST_CASE("the error for a time limit that may be zero says so", "[tools]") {
+    CHECK_THAT(parse_duration_or_zero("none").error().message(),
+               Catch::StartsWith("must be 0 or a duration"));
+}
+
 TEST_CASE("an advertised address without a port has port 0, which stands for the bound one", "[tools]") {
     CHECK(parse_advertised_address("10.0.0.5")->to_string() == "10.0.0.5:0");
     CHECK(parse_advertised_address("fd00::5")->to_string() == "[fd00::5]:0");

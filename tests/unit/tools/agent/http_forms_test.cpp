@@ -121,7 +121,8 @@ TEST_CASE("a client that expects 100-continue is invited only if its body will b
     const CheckedAgent agent;
     const std::string body = R"({"topic":"news","text":"hello"})";
     const auto head = [](const std::string& version, const std::string& expected, std::size_t bytes) {
-        return "POST /v1/broadcast HTTP/" + version + "\r\nHost: localhost\r\nExpect: " + expected +
+        return "POST /v1/broadcast HTTP/" + version +
+               "\r\nHost: localhost\r\nAuthorization: Bearer right\r\nExpect: " + expected +
                "\r\nContent-Length: " + std::to_string(bytes) + "\r\n\r\n";
     };
     Routes routes(agent.node, {});
@@ -130,11 +131,13 @@ TEST_CASE("a client that expects 100-continue is invited only if its body will b
     CHECK(client.read_all() == "HTTP/1.1 100 Continue\r\n\r\n");
     client.say(body);
     CHECK_THAT(client.read_all(), StartsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200"));
-    CHECK_THAT(agent.ask(head("1.1", "100-continue", 2'000'000)), StartsWith("HTTP/1.1 413"));
+    const HttpOptions guarded{.token = "right"};
+    CHECK_THAT(agent.ask(head("1.1", "100-continue", 2'000'000), guarded), StartsWith("HTTP/1.1 413"));
     CHECK_THAT(agent.ask(head("1.1", "100-continue", 5), {.token = "0123456789abcdef"}),
                StartsWith("HTTP/1.1 401"));
-    CHECK_THAT(agent.ask(head("1.1", "a-miracle", 5)), StartsWith("HTTP/1.1 417"));
-    CHECK_THAT(agent.ask(head("1.0", "100-continue", body.size()) + body), StartsWith("HTTP/1.1 200"));
+    CHECK_THAT(agent.ask(head("1.1", "a-miracle", 5), guarded), StartsWith("HTTP/1.1 417"));
+    CHECK_THAT(agent.ask(head("1.0", "100-continue", body.size()) + body, guarded),
+               StartsWith("HTTP/1.1 200"));
 }
 
 TEST_CASE("64 clients may follow events, and the next is told which option allows more",

@@ -17,6 +17,9 @@ using Catch::Contains;
 using Catch::StartsWith;
 using test::SlowReader;
 
+const HttpOptions guarded{.address = "127.0.0.1:0", .token = "0123456789abcdef"};
+const std::string bearer = "Authorization: Bearer 0123456789abcdef\r\n";
+
 struct HttpAgent : test::AgentNode {
     explicit HttpAgent(HttpOptions options = {}, HttpTimeouts timeouts = test::patient) {
         options.address = "127.0.0.1:0";
@@ -120,14 +123,15 @@ TEST_CASE("commands that block delay neither monitoring nor other commands, and 
         released.wait();
         return std::string("released");  // a refusal, because the node is not thread-safe
     };
-    agent.server = HttpServer::open({.address = "127.0.0.1:0"}, agent.node, test::patient).value();
+    agent.server = HttpServer::open(guarded, agent.node, test::patient).value();
     const int follower = agent.connect();
-    test::send_text(follower, "GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    test::send_text(follower, "GET /v1/events HTTP/1.1\r\nHost: localhost\r\n" + bearer + "\r\n");
     REQUIRE(test::is_answered(follower));
     std::vector<int> clients(40);
     for (int& client : clients) {
         client = agent.connect();
-        test::send_text(client, "POST /v1/broadcast HTTP/1.0\r\nContent-Length: 31\r\n\r\n" + broadcast);
+        test::send_text(
+            client, "POST /v1/broadcast HTTP/1.0\r\n" + bearer + "Content-Length: 31\r\n\r\n" + broadcast);
     }
     CHECK(test::eventually([&] { return blocked == clients.size(); }));
     for (const char* const path : {"/healthz", "/readyz", "/metrics", "/v1/stats"})
@@ -140,10 +144,11 @@ TEST_CASE("commands that block delay neither monitoring nor other commands, and 
 }
 
 TEST_CASE("commands need the token before their body is read", "[tools][loopback]") {
-    const HttpAgent agent({.token = "0123456789abcdef"});
-    CHECK_THAT(agent.post("/v1/broadcast", broadcast),
-               StartsWith("HTTP/1.1 401") && Contains("WWW-Authenticate: Bearer"));
-    CHECK_THAT(agent.post("/v1/broadcast", broadcast, "Authorization: Bearer 0123456789abcdef\r\n"),
+    const HttpAgent agent(guarded);
+    CHECK_THAT(agent.post("/v1/broadcast", broadcast), StartsWith("HTTP/1.1 401") &&
+                                                           Contains("WWW-Authenticate: Bearer") &&
+                                                           Contains("WWW-Authenticate: Basic realm="));
+    CHECK_THAT(agent.post("/v1/broadcast", broadcast, bearer),
                StartsWith("HTTP/1.1 200") && Contains(R"("queued":true)"));
     const std::string half = "POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99\r\n\r\n{";
     CHECK_THAT(agent.answer_to(half), StartsWith("HTTP/1.1 401"));
@@ -151,12 +156,11 @@ TEST_CASE("commands need the token before their body is read", "[tools][loopback
 }
 
 TEST_CASE("listing the keys needs the token, too, because it may ask all members", "[tools][loopback]") {
-    const HttpAgent agent({.token = "0123456789abcdef"});
+    const HttpAgent agent(guarded);
     CHECK_THAT(agent.get("/v1/keys"), StartsWith("HTTP/1.1 401"));
     CHECK_THAT(agent.get("/v1/%6beys"), StartsWith("HTTP/1.1 401"));
-    CHECK_THAT(agent.get("/v1/keys", "Authorization: Bearer 0123456789abcdef\r\n"),
-               StartsWith("HTTP/1.1 200"));
-    CHECK_THAT(HttpAgent().get("/v1/keys"), StartsWith("HTTP/1.1 200"));
+    CHECK_THAT(agent.get("/v1/keys", bearer), StartsWith("HTTP/1.1 200"));
+    CHECK_THAT(HttpAgent().get("/v1/keys"), StartsWith("HTTP/1.1 403"));
 }
 
 TEST_CASE("requests for unknown hosts are refused, and so are those of other sites' pages",
@@ -176,8 +180,8 @@ TEST_CASE("requests for unknown hosts are refused, and so are those of other sit
 }
 
 TEST_CASE("a command may have a body in chunks, or none", "[tools][loopback]") {
-    const HttpAgent agent;
-    const std::string head = "POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n";
+    const HttpAgent agent(guarded);
+    const std::string head = "POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n" + bearer;
     CHECK_THAT(
         agent.answer_to(head + "Transfer-Encoding: chunked\r\n\r\n1f\r\n" + broadcast + "\r\n0\r\n\r\n"),
         StartsWith("HTTP/1.1 200"));
@@ -185,8 +189,8 @@ TEST_CASE("a command may have a body in chunks, or none", "[tools][loopback]") {
 }
 
 TEST_CASE("a body that is too large is refused, and its sender told why", "[tools][loopback]") {
-    const HttpAgent agent;
-    CHECK_THAT(agent.post("/v1/broadcast", std::string(2'000'000, ' ')),
+    const HttpAgent agent(guarded);
+    CHECK_THAT(agent.post("/v1/broadcast", std::string(2'000'000, ' '), bearer),
                StartsWith("HTTP/1.1 413") && Contains("the request is too large"));
 }
 
@@ -199,9 +203,9 @@ TEST_CASE("a malformed request is refused, and its sender told so", "[tools][loo
 }
 
 TEST_CASE("arguments that are nested deeply are refused and do not exhaust the stack", "[tools][loopback]") {
-    const HttpAgent agent;
+    const HttpAgent agent(guarded);
     const std::string deep = std::string(400'000, '[') + std::string(400'000, ']');
-    CHECK_THAT(agent.post("/v1/broadcast", R"({"topic":)" + deep + R"(,"text":"hello"})"),
+    CHECK_THAT(agent.post("/v1/broadcast", R"({"topic":)" + deep + R"(,"text":"hello"})", bearer),
                StartsWith("HTTP/1.1 400") && Contains("must be a JSON object"));
     CHECK_THAT(agent.get("/v1/stats"), StartsWith("HTTP/1.1 200"));
 }
@@ -217,21 +221,20 @@ TEST_CASE("a request whose head does not end is cut off", "[tools][loopback]") {
 }
 
 TEST_CASE("a request may arrive one byte at a time", "[tools][loopback]") {
-    const HttpAgent agent;
+    const HttpAgent agent(guarded);
     const int client = agent.connect();
-    const std::string head = "POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n";
+    const std::string head = "POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n" + bearer;
     const std::string length = "Content-Length: " + std::to_string(broadcast.size()) + "\r\n\r\n";
     for (const char byte : head + length + broadcast) test::send_text(client, {byte});
     CHECK_THAT(test::read_answer(client), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_CASE("a body that never ends is refused, and its sender told why", "[tools][loopback]") {
-    const HttpAgent agent;
+    const HttpAgent agent(guarded);
     std::string chunks;
     while (chunks.size() < 1'200'000) chunks += "1\r\nx\r\n";  // which hold 200,000 bytes
-    CHECK_THAT(agent.answer_to("POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n"
-                               "Transfer-Encoding: chunked\r\n\r\n" +
-                               chunks),
+    CHECK_THAT(agent.answer_to("POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n" + bearer +
+                               "Transfer-Encoding: chunked\r\n\r\n" + chunks),
                StartsWith("HTTP/1.1 413") && Contains("the request is too large"));
 }
 
@@ -313,14 +316,22 @@ TEST_CASE("however many clients follow events, others are answered", "[tools][lo
     CHECK_THAT(agent.get("/v1/stats"), StartsWith("HTTP/1.1 200"));
 }
 
+TEST_CASE("only an agent with a token shows payloads on TCP", "[tools][loopback]") {
+    const bool has_token = GENERATE(false, true);
+    HttpAgent agent(has_token ? guarded : HttpOptions());
+    SlowReader client(agent.connect(), bearer);
+    agent.feed.on_message(agent.message);
+    CHECK(client.next_event().contains("payload") == has_token);
+}
+
 TEST_CASE("a client that comes back receives the events that it has missed", "[tools][loopback]") {
-    HttpAgent agent;
+    HttpAgent agent(guarded);
     agent.feed.keep_history();
     agent.message.topic = "first";
     agent.feed.on_message(agent.message);
-    SlowReader client(agent.connect(), "Last-Event-ID: 0\r\n");
+    SlowReader client(agent.connect(), bearer + "Last-Event-ID: 0\r\n");
     CHECK(client.next_event().at("topic") == "first");
-    CHECK_THAT(agent.get("/v1/events?after=yesterday"),
+    CHECK_THAT(agent.get("/v1/events?after=yesterday", bearer),
                StartsWith("HTTP/1.1 400") && Contains("'yesterday' is not the id of an event"));
 }
 

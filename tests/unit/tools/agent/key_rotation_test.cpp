@@ -20,13 +20,15 @@ const Bytes old_key(16, 1);
 const Bytes new_key(32, 2);
 
 struct Cluster {
-    explicit Cluster(std::size_t count) {
+    // The last `forgetful` members do not save their keys.
+    explicit Cluster(std::size_t count, std::size_t forgetful = 0) : saves_keys(forgetful < count) {
         for (std::size_t i = 0; i < count; ++i) {
             serf::Config config = serf::Config::lan();
             config.node.name = "n" + std::to_string(i);
             config.node.log = nullptr;
             keyrings.push_back(Keyring::create(old_key).value());
             config.node.keyring = keyrings.back();
+            if (i + forgetful < count) config.save_keys = [](const auto&) { return Result<void>(); };
             nodes.push_back(serf::create_in(network, std::move(config)).value());
             if (i > 0) REQUIRE(nodes[i].join({"n0"}));
         }
@@ -38,6 +40,7 @@ struct Cluster {
         if (command == before) std::exchange(then, [] {})();
         CommandContext node{nodes[0].memberlist(), keyrings[0], nodes[0]};
         node.is_in_consul = is_in_consul;
+        node.saves_keys = saves_keys;
         return run(*find_command(command), node, arguments);
     }
     KeyRotation rotation(std::string key) {
@@ -55,6 +58,7 @@ struct Cluster {
         return live;
     }
 
+    const bool saves_keys;  // of n0
     testing::Network network;
     std::vector<std::shared_ptr<Keyring>> keyrings;
     std::vector<serf::Serf> nodes;
@@ -171,6 +175,7 @@ TEST_CASE("a member that dies after the switch comes back with its keys, and the
     config.node.name = "n2";
     config.node.log = nullptr;
     config.node.keyring = cluster.keyrings[2];
+    config.save_keys = [](const auto&) { return Result<void>(); };
     config.node.advertise = cluster.nodes[2].memberlist().local_node().address;
     cluster.nodes[2] = serf::create_in(cluster.network, config).value();
     REQUIRE(cluster.nodes[2].join({"n0"}));
@@ -203,6 +208,37 @@ TEST_CASE("a member that confirmed a step long ago has to confirm it again", "[t
     for (; attempt <= 5; ++attempt) CHECK_FALSE(*rotation.advance());
     CHECK(cluster.lines.back() == "waiting for n0");
     CHECK(cluster.has_old_key);
+}
+
+TEST_CASE("an agent that does not save its keys refuses to rotate, and changes nothing", "[tools]") {
+    Cluster cluster(2, 2);
+    CHECK_THAT(cluster.rotation(to_base64(new_key)).advance().error().message(),
+               Catch::Contains("--keyring-file"));
+    for (const auto& keyring : cluster.keyrings) CHECK(keyring->keys() == std::vector<Bytes>{old_key});
+    CHECK(cluster.lines.empty());
+}
+
+TEST_CASE("a rotation names a member that does not save its keys, and stops before their use", "[tools]") {
+    Cluster cluster(3, 1);
+    for (const std::string& key : {to_base64(new_key), fingerprint(new_key)}) {  // and with --resume
+        CHECK_THAT(
+            cluster.rotation(key).advance().error().message(),
+            Catch::Contains("cannot save keys: n2.") && Catch::EndsWith("--resume " + fingerprint(new_key)));
+        for (const auto& keyring : cluster.keyrings) CHECK(keyring->keys().front() == old_key);
+    }
+}
+
+TEST_CASE("a key that the operator knows can be installed on members that do not save it", "[tools]") {
+    Cluster cluster(2, 1);
+    const Json installed =
+        cluster.call("keys install", {{"key", to_base64(new_key)}, {"partial", true}}).value();
+    CHECK(installed.at("unsaved") == Json::array({"n1"}));
+    CHECK(installed.at("confirmed").size() == 2);
+    CHECK(installed.at("refused").empty());
+    CHECK_FALSE(cluster.call("keys use", {{"key", to_base64(new_key)}}).value().contains("unsaved"));
+    cluster.nodes[0].shutdown();
+    CHECK_THAT(cluster.nodes[1].install_key(old_key).error().message(),
+               Catch::Contains("no answer from n0") && !Catch::Contains("refused"));
 }
 
 TEST_CASE("a rotation resumes only with a key that a member has", "[tools]") {

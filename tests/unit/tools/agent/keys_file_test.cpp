@@ -97,17 +97,37 @@ TEST_CASE("a pipe that nobody writes to, a folder or a device in the place of a 
 TEST_CASE("rereading makes the ring hold the keys of the file") {
     const TemporaryPath file;
     const auto ring = parse_keyring(key_a).value();
-    CHECK(reread_keys_file(file.write(key_b + "\n" + key_a), *ring).value() == 2);
+    KeysFile keys(file.path(), ring);
+    file.write(key_b + "\n" + key_a);
+    CHECK(keys.reread());
+    CHECK(keys.keys_in_ring() == 2);
     CHECK(ring->keys() == std::vector<Bytes>{bytes_of(key_b), bytes_of(key_a)});
-    CHECK(reread_keys_file(file.write(key_b), *ring).value() == 1);
-    CHECK(ring->keys() == std::vector<Bytes>{bytes_of(key_b)});
+    file.write(key_a + "\n" + key_b);
+    CHECK(keys.reread());
+    CHECK(ring->keys() == std::vector<Bytes>{bytes_of(key_a), bytes_of(key_b)});
+    file.write(key_a);
+    CHECK(keys.reread());
+    CHECK(ring->keys() == std::vector<Bytes>{bytes_of(key_a)});
+    CHECK(keys.has_keys_of_ring());
+}
+
+TEST_CASE("rereading a file whose keys are the same does not undo a rotation") {
+    const TemporaryPath file;
+    const auto ring = parse_keyring(key_a).value();
+    KeysFile keys(file.path(), ring);
+    const std::vector<Bytes> rotated{bytes_of(key_b)};
+    REQUIRE(ring->replace(rotated));
+    file.write("# saved again\r\n" + key_a + "\r\n" + key_a);
+    CHECK(keys.reread());
+    CHECK(ring->keys() == rotated);
+    CHECK_FALSE(keys.has_keys_of_ring());
 }
 
 TEST_CASE("a keys file that cannot be used leaves the ring as it is") {
     const TemporaryPath file;
     const auto ring = parse_keyring(key_a).value();
     const auto generation = ring->generation();
-    CHECK_FALSE(reread_keys_file(file.write(key_b + "\nnot a key\n"), *ring));
+    CHECK_FALSE(KeysFile(file.write(key_b + "\nnot a key\n"), ring).reread());
     CHECK(ring->keys() == std::vector<Bytes>{bytes_of(key_a)});
     CHECK(ring->generation() == generation);
 }

@@ -74,7 +74,11 @@ Json responses_of(const Command& command, const Json& parts) {
 Json operation_of(const Command& command, const std::string& path, const Json& parts) {
     Json operation{{"summary", help_with(command.needs, command.help)}};
     if (parts.contains("description")) operation["description"] = parts.at("description");
-    if (command.changes || command.is_private) operation["security"] = Json::parse(R"([{}, {"token": []}])");
+    if (command.changes) operation["security"] = Json::parse(R"([{"token": []}])");
+    if (!command.changes && command.open_to != Readers::everybody) {
+        operation["security"] = Json::parse(R"([{"token": []}, {"password": []}])");
+        if (command.open_to == Readers::this_host) operation["security"].push_back(Json::object());
+    }
     if (!command.arguments.empty() && command.changes)
         operation["requestBody"] = request_body_of(command, parts);
     if (!command.arguments.empty() && !command.changes)

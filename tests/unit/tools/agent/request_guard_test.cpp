@@ -1,5 +1,6 @@
 #include "agent/http/request_guard.hpp"
 
+#include "memberlist/encoding.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::agent {
@@ -20,13 +21,16 @@ struct RequestFields {
 
 int status_of(const AccessRules& rules, const RequestFields& request) {
     const auto refusal =
-        check_request(rules, {.method = request.is_command ? "POST" : "GET",
-                              .authority = std::string(request.host),
-                              .path = std::string(request.path),
-                              .fields = {{"Origin", std::string(request.origin)},
-                                         {"Authorization", std::string(request.authorization)},
-                                         {"Sec-Fetch-Site", std::string(request.fetch_site)},
-                                         {"Sec-Fetch-Dest", std::string(request.fetch_destination)}}});
+        check_request(rules,
+                      {.client = IpAddress::parse("127.0.0.1").value(),
+                       .method = request.is_command ? "POST" : "GET",
+                       .authority = std::string(request.host),
+                       .path = std::string(request.path),
+                       .fields = {{"Origin", std::string(request.origin)},
+                                  {"Authorization", std::string(request.authorization)},
+                                  {"Sec-Fetch-Site", std::string(request.fetch_site)},
+                                  {"Sec-Fetch-Dest", std::string(request.fetch_destination)}}},
+                      Readers::this_host);
     return refusal ? refusal->status : 200;
 }
 
@@ -49,7 +53,9 @@ TEST_CASE("a request must name the host by an address, as localhost or by a know
 
 TEST_CASE("pages of other sites may not send requests", "[tools]") {
     const auto status = [](std::string_view origin) {
-        return status_of({}, {.is_command = true, .host = own_host, .origin = origin});
+        return status_of(
+            {.token = "t"},
+            {.is_command = true, .host = own_host, .origin = origin, .authorization = "Bearer t"});
     };
     CHECK(status("") == 200);
     CHECK(status("http://10.0.0.5:8080") == 200);
@@ -76,24 +82,32 @@ TEST_CASE("pages of other sites may link to the status page, but not load anythi
     CHECK(status("same-site", "script") == 403);  // another port of this host
 }
 
-TEST_CASE("commands are open to this host unless there is a token, and to others only with one", "[tools]") {
+TEST_CASE("a command needs exactly the token, as a bearer token", "[tools]") {
     const auto status = [](const AccessRules& rules, std::string_view authorization) {
         return status_of(rules, {.is_command = true, .host = own_host, .authorization = authorization});
     };
-    CHECK(status({.is_loopback = true}, "") == 200);
-    CHECK(status({.is_loopback = false}, "") == 403);
-    CHECK(status({.is_loopback = false}, "Bearer ") == 403);
-    for (const bool is_loopback : {true, false}) {
-        const AccessRules rules{.token = "0123456789abcdef", .is_loopback = is_loopback};
-        CHECK(status(rules, "Bearer 0123456789abcdef") == 200);
-        CHECK(status(rules, "bearer 0123456789abcdef") == 200);
-        for (const char* const other :
-             {"", "Bearer", "Bearer ", "0123456789abcdef", "Bearer 0123456789abcdeF",
-              "Bearer 0123456789abcdef0", "Basic 0123456789abcdef"}) {
-            INFO(other);
-            CHECK(status(rules, other) == 401);
-        }
-        CHECK(status_of(rules, {.is_command = false, .host = own_host}) == 200);
+    CHECK(status({}, "") == 403);
+    CHECK(status({}, "Bearer ") == 403);
+    const AccessRules rules{.token = "0123456789abcdef"};
+    CHECK(status(rules, "Bearer 0123456789abcdef") == 200);
+    CHECK(status(rules, "bearer 0123456789abcdef") == 200);
+    for (const char* const other : {"", "Bearer", "Bearer ", "0123456789abcdef", "Bearer 0123456789abcdeF",
+                                    "Bearer 0123456789abcdef0", "Basic 0123456789abcdef"}) {
+        INFO(other);
+        CHECK(status(rules, other) == 401);
+    }
+}
+
+TEST_CASE("the token counts as the password of any user, but not as the user's name", "[tools]") {
+    const auto status = [](std::string_view login) {
+        return status_of({.token = "token"},
+                         {.host = own_host, .authorization = "Basic " + to_base64(as_bytes(login))});
+    };
+    CHECK(status(":token") == 200);
+    CHECK(status("anybody:token") == 200);
+    for (const char* const login : {"", ":", "token", "token:", "a:b:token", "a:token "}) {
+        INFO(login);
+        CHECK(status(login) == 401);
     }
 }
 

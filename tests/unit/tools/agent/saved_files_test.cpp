@@ -43,9 +43,7 @@ std::vector<std::string> saved_forms(const std::string& line) {
             line + "\r\r\n",
             "\xef\xbb\xbf" + line + "\r\n",
             "\xff\xfe" + widened(line + "\r\n", "", "\0"sv),
-            "\xfe\xff" + widened(line + "\n", "\0"sv, ""),
-            widened(line, "", "\0"sv),
-            "\xff\xfe\0\0"s + widened(line, "", "\0\0\0"sv)};
+            "\xfe\xff" + widened(line + "\n", "\0"sv, "")};
 }
 
 std::vector<std::string> with_blanks(const std::string& line) {
@@ -108,21 +106,40 @@ TEST_CASE("metadata, tags and options are the same however their files were save
 
 TEST_CASE("UTF-16 is converted beyond ASCII, and refused with the line if it is broken", "[tools]") {
     CHECK(decode_text("\xff\xfe\xfc\0\xac\x20\x3d\xd8\0\xde"s).value() == "ü€😀");
-    for (const std::string& broken : {"\xff\xfe\n\0\x3d\xd8"s, "\xff\xfe\n\0x"s})
+    for (const std::string& broken : {"\xff\xfe\n\0\x3d\xd8"s, "\xff\xfe\n\0x"s, "\xfe\xff\0\n\xde\0\0x"s})
         CHECK_THAT(decode_text(broken).error().message(), Contains("line 2 is invalid UTF-16"));
     CHECK_THAT(decode_text("a\r\nb\0"s).error().message(), Contains("line 2 has a zero byte"));
 }
 
-TEST_CASE("binary metadata stays untouched, and so does a binary key for the RPC", "[tools]") {
+TEST_CASE("UTF-32, and UTF-16 without its mark, are refused as the likely cause of zero bytes", "[tools]") {
+    for (const std::string& form : {widened(secret, "", "\0"sv), widened(secret, "\0"sv, ""),
+                                    "\xff\xfe\0\0"s + widened(secret, "", "\0\0\0"sv),
+                                    "\0\0\xfe\xff"s + widened(secret, "\0\0\0"sv, "")})
+        CHECK_THAT(decode_text(form).error().message(),
+                   Contains("line 1 has a zero byte") && Contains("UTF-32 and UTF-16 without"));
+}
+
+TEST_CASE("binary data is raw metadata byte for byte, but neither text nor a key for the RPC", "[tools]") {
     const ScratchFolder folder;
-    for (const std::string& bytes : {"\x01\x02\r\n"s, "\xef\xbb\xbf\0\r"s, "\xff\xfe\0\x01\r\n"s,
-                                     "\x81\xa1x\n"s, "\xc0\xa8\rA"s, "\xc0\xa8!\r"s, "\n\r0123"s})
-        CHECK(read_meta_file(folder.write(bytes)).value() == bytes);
-    CHECK(read_meta_file(folder.write("Z\xfcrich\n")).value() == "Z\xfcrich");
+    const std::string bytes = GENERATE("\x01\x02\r\n"s, "\xef\xbb\xbf\0\r"s, "\x81\xa1x\n"s,
+                                       "\xc0\xa8\x32\n"s, "d@2\x1a"s, "d\r2A"s, "a\x7f"s, "a\xc2\x85"s,
+                                       "a\xc2"s, "a\xef\xbf"s, "Z\xfcrich\n"s, "P\0d\0"s, "\xff\xfe\x01\0"s);
+    const std::string path = folder.write(bytes);
+    const Start raw = start_with({"--raw-meta-file", path});
+    CHECK(raw.options.meta == bytes);
+    CHECK(read_meta_file(path, raw.options.meta_form).value() == bytes);
+    const Start text = start_with({"--meta-file", path});
+    CHECK(text.is_refused);
+    CHECK_THAT(text.errors, Contains("line 1") && Contains("--raw-meta-file"));
+    CHECK(start_with({"--serf", "--rpc", "a:1", "--rpc-auth-file", path}).is_refused);
+}
+
+TEST_CASE("metadata in text may have tabs, several lines and any letters", "[tools]") {
+    const ScratchFolder folder;
     CHECK(read_meta_file(folder.write("\xff\xfe\xac\x20\xac\x20\xac\x20\n\0"s)).value() == "€€€");
-    CHECK(read_meta_file(folder.write("€\r\n😀\r\n")).value() == "€\n😀");
-    CHECK(start_with({"--serf", "--rpc", "a:1", "--rpc-auth-file", folder.write("\x01\n\x02\n")})
-              .options.serf.rpc_key == "\x01\n\x02");
+    CHECK(read_meta_file(folder.write("€\t°\r\n😀\r\n")).value() == "€\t°\n😀");
+    CHECK(start_with({"--raw-meta-file", folder.write("a\r\n")}).options.meta == "a\r\n");
+    CHECK(start_with({"--raw-meta-file", folder.write(std::string(513, 'x'))}).is_refused);
 }
 
 TEST_CASE("blanks and comments that become part of a value cause a warning", "[tools]") {
@@ -225,7 +242,7 @@ TEST_CASE("a pipe is read to its end at the start, and never again", "[tools][lo
                Contains("'serf' in " + folder.path()));
     const auto ring = with_pipe(secret, {"--keys-file", folder.path()}).options.config.keyring;
     REQUIRE(ring);
-    CHECK_THAT(reread_keys_file(folder.path(), *ring).error().message(), Contains("only at the start"));
+    CHECK_THAT(KeysFile(folder.path(), ring).reread().error().message(), Contains("only at the start"));
     CHECK(ring->keys() == std::vector<Bytes>{to_bytes("secretsecretsecretsecret")});
 }
 

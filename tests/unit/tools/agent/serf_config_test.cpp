@@ -112,7 +112,7 @@ TEST_CASE("Serf's JSON for a web server starts an agent with the same settings",
 TEST_CASE("a template that lists every key with its zero value gives Serf's defaults", "[tools][loopback]") {
     const ScratchFolder folder;
     const std::string zeros = R"({"node_name": "", "role": "", "tags": {}, "tags_file": "", "bind": "",
-        "encrypt_key": "", "rpc_addr": null, "protocol": 0, "start_join": [], "retry_join": [null, ""],
+        "encrypt_key": "", "rpc_addr": null, "protocol": 0, "start_join": [], "retry_join": null,
         "discover": "", "mdns": {}, "enable_syslog": false, "retry_max_attempts": 0, "retry_interval": "0s",
         "reconnect_timeout": "", "leave_on_terminate": false, "enable_compression": false})";
     for (const Words& words : {Words{"--config", folder.write(zeros, "zeros.json")}, Words{"agent"},
@@ -133,12 +133,12 @@ TEST_CASE("a template that lists every key with its zero value gives Serf's defa
     CHECK(started({"--serf"}).leaves_on_terminate);
 }
 
-TEST_CASE("handlers have no time limit with Serf's defaults, and a minute without them", "[tools]") {
+TEST_CASE("handlers have no time limit by default", "[tools]") {
     const auto timeout = [](const Words& words) { return started(words).serf.handler_timeout; };
     CHECK(timeout({"agent"}) == Duration::zero());
     CHECK(timeout({"--serf-defaults"}) == Duration::zero());
     CHECK(timeout({"agent", "--event-handler-timeout", "5s"}) == std::chrono::seconds(5));
-    CHECK(timeout({"--serf"}) == std::chrono::minutes(1));
+    CHECK(timeout({"--serf"}) == Duration::zero());
     CHECK(timeout({"--serf", "--event-handler-timeout", "0"}) == Duration::zero());
 }
 

@@ -25,11 +25,13 @@ struct PairWithKeys {
         config.node.name = name;
         config.node.log = nullptr;
         config.node.keyring = std::move(keyring);
+        config.save_keys = [](const auto&) { return Result<void>(); };
         return serf::create_in(network, std::move(config)).value();
     }
     // Asks a.
     Result<Json> call(const std::string& command, const Json& arguments = Json::object()) const {
         CommandContext node{a.memberlist(), ours, a};
+        node.saves_keys = true;
         return run(*find_command(command), node, arguments);
     }
 

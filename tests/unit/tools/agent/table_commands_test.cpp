@@ -180,7 +180,6 @@ TEST_CASE("table: the filter finds any entry, but only by the bytes that are sho
     CHECK(agent.search("agent").at("first_entries").size() == 50);
     CHECK_FALSE(agent.call("table search", {{"filter", std::string(257, 'x')}}));
     CHECK_FALSE(agent.search("").contains("matches"));
-    CHECK(is_private_path("/v1/table/search"));
     CHECK_FALSE(agent.call("table", {{"filter", "last"}}));
 }
 
