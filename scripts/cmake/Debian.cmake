@@ -85,4 +85,5 @@ add_dependencies(package_files memberlist memberlist_shared memberlist_testing_l
 # Reproducible if SOURCE_DATE_EPOCH is set.
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 configure_file(${debian}/changelog.in ${generated}/changelog @ONLY)
+configure_file(${debian}/NEWS.in ${generated}/NEWS @ONLY)
 include(CPack)

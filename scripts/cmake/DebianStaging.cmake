@@ -27,6 +27,8 @@ compress(${manuals})
 # Operators get the same documentation as programmers: the pages link to each other.
 file(INSTALL ${CPACK_TEMPORARY_DIRECTORY}/library/usr/share/doc/memberlist/
     DESTINATION ${tools}/usr/share/doc/memberlist-tools)
+file(INSTALL ${CPACK_MEMBERLIST_GENERATED}/NEWS DESTINATION ${tools}/usr/share/doc/memberlist-tools RENAME NEWS.Debian)
+compress(${tools}/usr/share/doc/memberlist-tools/NEWS.Debian)
 file(INSTALL ${CPACK_MEMBERLIST_DEBIAN}/tools.lintian-overrides DESTINATION ${tools}/usr/share/lintian/overrides
     RENAME memberlist-tools)
 file(INSTALL ${CPACK_MEMBERLIST_DEBIAN}/memberlist-agent.toml DESTINATION ${tools}/etc)
