@@ -1,7 +1,8 @@
-"""registry.py AGENT ADDRESS: registers ADDRESS at an agent, and follows all instances."""
+"""registry.py SOCKET ADDRESS: registers ADDRESS at the agent with this control socket, and follows all instances."""
 
 import http.client
 import json
+import socket
 import sys
 import threading
 import time
@@ -14,8 +15,11 @@ AGENT_ERRORS = (OSError, http.client.HTTPException)
 
 @contextmanager
 def call(agent: str, method: str, path: str, body: str | None = None) -> Iterator[http.client.HTTPResponse]:
-    """Sends a request to the agent. Unlike urllib, http.client ignores proxies in the environment."""
-    with closing(http.client.HTTPConnection(agent, timeout=30)) as connection:
+    """Sends a request to the agent's control socket, which speaks HTTP."""
+    with closing(http.client.HTTPConnection("localhost")) as connection:
+        connection.sock = socket.socket(socket.AF_UNIX)
+        connection.sock.settimeout(30)
+        connection.sock.connect(agent)
         connection.request(method, path, body, {"Content-Type": "application/json"})
         response = connection.getresponse()
         if response.status != 200:
@@ -60,7 +64,7 @@ def follow_peers(agent: str) -> None:
 
 def main() -> None:
     if len(sys.argv) != 3:
-        sys.exit("usage: registry.py AGENT ADDRESS")
+        sys.exit("usage: registry.py SOCKET ADDRESS")
     agent, address = sys.argv[1:]
     threading.Thread(target=keep_registered, args=(agent, address), daemon=True).start()
     while True:  # the last list of peers stays in use until a new one is complete
