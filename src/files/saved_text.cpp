@@ -103,8 +103,9 @@ Result<std::string> decode_plain_text(std::string bytes) {
     os::wipe(valid);
     if (!is_utf8) return refuse(*text, valid_bytes, " is not UTF-8");
     for (std::size_t i = 0; i < text->size(); ++i) {
-        if (begins_with_control(std::string_view(*text).substr(i)))
-            return refuse(*text, i, " has a control character");
+        if (!begins_with_control(std::string_view(*text).substr(i))) continue;
+        const bool is_return = (*text)[i] == '\r';
+        return refuse(*text, i, is_return ? " ends with CR, but no LF" : " has a control character");
     }
     unify_lines(*text);
     return text;
