@@ -34,6 +34,8 @@ private:
     serf::Serf node_;
     std::string datacenter_;
     ApiSettings settings_;
+    // From the last successful lookup of the configured host, so that a failed one changes no rule.
+    bool asks_hosts_client_;
     HttpConnection connection_;
     SocketAddress connected_to_;
     SocketAddress last_failed_;          // the last server to give no usable answer; tried last

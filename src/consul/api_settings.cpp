@@ -76,7 +76,8 @@ FailoverRules ApiSettings::rules(std::string datacenter) const {
         api_.verifies_server && api_.tls.verifies_names ? Channel::verified_tls : Channel::unverified_tls;
     return {.mode = api_.failover,
             .channel = uses_tls_ ? tls : Channel::plain,
-            .has_secret = !token_.empty() || !api_.basic_auth.empty(),
+            .has_token = !token_.empty(),
+            .has_password = !api_.basic_auth.empty(),
             .tls_name = api_.tls.server_name,
             .datacenter = std::move(datacenter),
             .port = port_};

@@ -22,12 +22,19 @@ enum class Channel : std::uint8_t { plain, unverified_tls, verified_tls };
 struct FailoverRules {
     serf::ConsulFailover mode = serf::ConsulFailover::verified;
     Channel channel = Channel::plain;
-    bool has_secret = false;  ///< Requests carry a token or a password.
+    bool has_token = false;     ///< Requests carry an ACL token.
+    bool has_password = false;  ///< Requests carry a password for a proxy.
     /// The name for which the certificate at the configured address must be valid.
     std::string tls_name = {};
     std::string datacenter = {};
     std::uint16_t port = 0;
+    bool asks_hosts_client = false;  ///< is_hosts_client() holds for the configured host.
 };
+
+// Whether a host with these addresses is taken for the Consul client on our own host: one of them
+// is 127.0.0.1 or ::1, or else 0.0.0.0 or ::, which the system dials as those. The rest of
+// 127.0.0.0/8 does not count, because that is where servers run that share one machine.
+bool is_hosts_client(std::span<const IpAddress> addresses);
 
 struct Destination {
     SocketAddress address;
@@ -40,6 +47,8 @@ struct Destination {
 struct FailoverPlan {
     std::vector<Destination> destinations;
     std::size_t withheld = 0;  ///< Live servers that the rules do not let us ask.
+    /// The rule that limits the choice of servers, and the way around it. Empty if there is none.
+    std::string_view advice;
 };
 
 // Lists the addresses to try, in order. `configured` holds the addresses of the configured host.

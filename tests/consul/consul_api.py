@@ -21,6 +21,7 @@ from consul_program import Bench, require, wait_until
 from nodes import checks_bounds, free_port
 
 CONFIGURED, GOSSIPED = "127.0.0.1", "127.0.0.2"
+NAMED_SERVER = "127.0.0.3"  # unlike CONFIGURED, it is not taken for the host's Consul client
 SECRET = "s3cr3t"
 
 
@@ -133,10 +134,15 @@ def await_members(client, count):
 def a_forged_server_gets_no_secret(bench):
     of_a_client, untrusted = bench.certificate("client.dc1.consul"), bench.certificate("server.dc1.consul", is_trusted=False)
     for secret in ({"HTTP_TOKEN": SECRET}, {"HTTP_AUTH": f"me:{SECRET}"}):
+        # Without a token, nobody at all is asked in place of the host's client.
+        of_tls = "CONSUL_CACERT" if "HTTP_TOKEN" in secret else "--consul-failover any"
         for address, certificate, variables, advice in (
+                (NAMED_SERVER, None, {}, "get our secret only"),
+                (f"https://{NAMED_SERVER}", untrusted, {"HTTP_SSL_VERIFY": "false"}, "get our secret only"),
+                (f"https://{NAMED_SERVER}", untrusted, {}, "CONSUL_CACERT"),
                 (CONFIGURED, None, {}, "--consul-failover any"),
                 (f"https://{CONFIGURED}", untrusted, {"HTTP_SSL_VERIFY": "false"}, "--consul-failover any"),
-                (f"https://{CONFIGURED}", untrusted, {}, "CONSUL_CACERT"),
+                (f"https://{CONFIGURED}", untrusted, {}, of_tls),
                 (f"https://{CONFIGURED}", of_a_client, {}, "--consul-failover any"),
                 ("https://localhost", of_a_client, {}, "--consul-failover any"),
                 ("https://LocalHost", of_a_client, {}, "--consul-failover any")):
@@ -174,7 +180,7 @@ def the_option_widens_the_failover_or_turns_it_off(bench):
 def a_token_that_comes_later_does_not_take_an_unverified_connection(bench):
     forged = Server(bench, GOSSIPED, port := free_port())
     (file := bench.folder / "token").touch()
-    client, _ = start(bench, HTTP_ADDR=f"{CONFIGURED}:{port}", HTTP_TOKEN_FILE=file)
+    client, _ = start(bench, HTTP_ADDR=f"{NAMED_SERVER}:{port}", HTTP_TOKEN_FILE=file)
     client.must("register web passing", "synced 100")
     file.write_text(SECRET)
     client.must("health web critical")
@@ -182,10 +188,36 @@ def a_token_that_comes_later_does_not_take_an_unverified_connection(bench):
     require("the forged server got no token", not forged.last("X-Consul-Token"))
 
 
+def no_server_is_asked_without_the_token_of_the_hosts_client(bench):
+    for host in (CONFIGURED, "localhost"):
+        hosts_client = Server(bench, CONFIGURED, port := free_port())
+        server = Server(bench, GOSSIPED, port)
+        client, _ = start(bench, HTTP_ADDR=f"{host}:{port}")
+        client.must("register web passing", "synced 100", "watch web")
+        client.await_list("web", "[n] ok")
+        hosts_client.set(answer_of("No known Consul servers", 500))
+        client.must("note web changed")
+        wait_until("both say why they wait", lambda c=client, s=server: s.requests or all(
+            "CONSUL_HTTP_TOKEN" in c.ask(question) for question in ("list web", "synced 0")))
+        require("the server was not asked", not server.requests)
+        require("the list stays", client.ask("list web").startswith("[n]"))
+        hosts_client.set()
+        client.must("synced 100")
+        client.await_list("web", "[n] ok")
+
+
+def a_clients_certificate_proves_no_server(bench):
+    forged = Server(bench, GOSSIPED, port := free_port(), bench.certificate("client.dc1.consul"))
+    client, _ = start(bench, HTTP_ADDR=f"https://{NAMED_SERVER}:{port}", CACERT=bench.authority[0], TLS_SERVER_NAME="localhost")
+    client.must("watch web")
+    wait_until("the watch says why it waits", lambda: forged.requests or "this datacenter uses TLS" in client.ask("list web"))
+    require("the forged server was not asked", not forged.requests)
+
+
 def another_server_takes_over_and_hands_back(bench):
-    first = Server(bench, CONFIGURED, port := free_port())
+    first = Server(bench, NAMED_SERVER, port := free_port())
     second = Server(bench, GOSSIPED, port, catalog=first.catalog)
-    client, _ = start(bench, HTTP_ADDR=f"{CONFIGURED}:{port}")
+    client, _ = start(bench, HTTP_ADDR=f"{NAMED_SERVER}:{port}")
     client.must("register web passing", "synced 100", "watch web")
     client.await_list("web", "[n] ok")  # before that, a fault is reported
     for fault in (answer_of("No cluster leader", 500), answer_of("", 429), "SSH-2.0\r\n\r\n", answer_of("<html>")):
@@ -198,9 +230,9 @@ def another_server_takes_over_and_hands_back(bench):
 
 
 def a_new_watch_asks_for_a_copy_before_it_seeks_the_leader(bench):
-    first = Server(bench, CONFIGURED, port := free_port())
+    first = Server(bench, NAMED_SERVER, port := free_port())
     second = Server(bench, GOSSIPED, port, catalog=first.catalog)
-    client, _ = start(bench, HTTP_ADDR=f"{CONFIGURED}:{port}")
+    client, _ = start(bench, HTTP_ADDR=f"{NAMED_SERVER}:{port}")
     client.must("register web passing", "synced 100")
     first.set(answer_of("No cluster leader", 500))
     client.must("watch web")
@@ -210,10 +242,10 @@ def a_new_watch_asks_for_a_copy_before_it_seeks_the_leader(bench):
 
 
 def the_configured_server_gets_another_turn_if_the_others_refuse(bench):
-    first = Server(bench, CONFIGURED, port := free_port())
+    first = Server(bench, NAMED_SERVER, port := free_port())
     first.set(answer_of("", 502))
     Server(bench, GOSSIPED, port).set(answer_of("Permission denied", 403))
-    client, _ = start(bench, HTTP_ADDR=f"{CONFIGURED}:{port}")
+    client, _ = start(bench, HTTP_ADDR=f"{NAMED_SERVER}:{port}")
     client.must("watch web")
     client.await_list("web", "403")
     first.set()
@@ -341,7 +373,8 @@ PARTS = {
                 a_token_that_comes_later_does_not_take_an_unverified_connection),
     "failover": (another_server_takes_over_and_hands_back, a_new_watch_asks_for_a_copy_before_it_seeks_the_leader,
                  the_configured_server_gets_another_turn_if_the_others_refuse,
-                 a_blocked_query_begins_again_when_a_server_is_lost),
+                 a_blocked_query_begins_again_when_a_server_is_lost,
+                 no_server_is_asked_without_the_token_of_the_hosts_client, a_clients_certificate_proves_no_server),
     "watches": (blocked_watches_let_health_and_the_end_through, wait_until_synced_waits_for_the_last_health,
                 a_bad_answer_changes_nothing_and_is_reported, a_leader_that_replays_its_log_changes_no_list,
                 discovery_max_stale_serves_only_in_place_of_a_leader),

@@ -330,7 +330,7 @@ TEST_CASE("a secret goes to a server from gossip only if a certificate proves th
     using enum serf::ConsulFailover;
     const auto names = [](serf::ConsulFailover mode, Channel channel, const std::string& configured) {
         const FailoverPlan plan =
-            plan_failover({mode, channel, true, configured, "dc1"}, {}, std::vector{server(1)});
+            plan_failover({mode, channel, true, false, configured, "dc1"}, {}, std::vector{server(1)});
         CHECK(plan.destinations.size() + plan.withheld == 1);
         return plan.destinations.empty() ? Names() : plan.destinations[0].tls_names;
     };
@@ -341,6 +341,60 @@ TEST_CASE("a secret goes to a server from gossip only if a certificate proves th
     for (const char* const shared : {"127.0.0.1", "localhost", "LocalHost", "client.dc1.consul"})
         CHECK(names(verified, Channel::verified_tls, shared) == Names{"server.dc1.consul"});
     CHECK(names(any, Channel::plain, "api") == Names{"server.dc1.consul", "api", ""});
+}
+
+TEST_CASE("only the addresses that lead to localhost are taken for the host's client") {
+    const auto is_client = [](const char* ip) {
+        return is_hosts_client(std::vector{host(1), IpAddress::parse(ip).value()});
+    };
+    for (const char* const ip : {"127.0.0.1", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::"})
+        CHECK(is_client(ip));
+    for (const char* const ip : {"127.0.0.2", "10.0.0.2", "::2"}) CHECK_FALSE(is_client(ip));
+}
+
+TEST_CASE("without a token, no server is asked in place of the host's client") {
+    FailoverRules rules{.channel = GENERATE(Channel::plain, Channel::verified_tls),
+                        .has_password = GENERATE(false, true),
+                        .asks_hosts_client = true};
+    const auto plan = [&] { return plan_failover(rules, {}, std::vector{server(1)}); };
+    CHECK(plan().destinations.empty());
+    CHECK(plan().withheld == 1);
+    CHECK_THAT(std::string(plan().advice), Contains("CONSUL_HTTP_TOKEN"));
+    rules.mode = serf::ConsulFailover::any;
+    CHECK(plan().destinations.size() == 1);
+    rules = {.channel = Channel::verified_tls, .has_token = true, .asks_hosts_client = true};
+    CHECK(plan().destinations.size() == 1);
+}
+
+TEST_CASE("where TLS is in use, a server from gossip needs a certificate even without a secret") {
+    using enum serf::ConsulFailover;
+    const Names only_servers{"server.dc1.consul"};
+    const Names anybody{"server.dc1.consul", "client.dc1.consul", ""};
+    struct Row {
+        const char* situation;
+        serf::ConsulFailover mode;
+        Channel channel;
+        bool has_tag;
+        Names right;
+    };
+    for (const Row& row : std::initializer_list<Row>{
+             {"there is no TLS", verified, Channel::plain, false, anybody},
+             {"the user wants no verification", verified, Channel::unverified_tls, false, anybody},
+             {"we verify", verified, Channel::verified_tls, false, only_servers},
+             {"we verify, and a server has TLS", verified, Channel::verified_tls, true, only_servers},
+             {"only a server has TLS", verified, Channel::plain, true, {}},
+             {"a server has TLS, but we do not verify", verified, Channel::unverified_tls, true, {}},
+             {"the user trusts all over HTTP", any, Channel::plain, true, anybody},
+             {"the user trusts all over HTTPS", any, Channel::verified_tls, true, anybody}}) {
+        INFO(row.situation);
+        std::vector servers{server(1), server(2, serf::MemberStatus::failed)};
+        if (row.has_tag) servers[1].tags["use_tls"] = "1";
+        const FailoverPlan plan = plan_failover(
+            {.mode = row.mode, .channel = row.channel, .tls_name = "client.dc1.consul", .datacenter = "dc1"},
+            {}, servers);
+        CHECK((plan.destinations.empty() ? Names() : plan.destinations[0].tls_names) == row.right);
+        CHECK(plan.advice.empty() == (row.right == anybody));
+    }
 }
 
 }  // namespace

@@ -211,7 +211,8 @@ TEST_CASE("Consul's variables mean what they mean to its commands") {
         {.address = ":8500", .basic_auth = "me", .tls = {"", "", "", "server.dc1.consul:8501"}});
     CHECK(settings.value().host() == "localhost");
     CHECK(settings->rules("dc1").tls_name == "server.dc1.consul");
-    CHECK(settings->rules("dc1").has_secret);
+    CHECK(settings->rules("dc1").has_password);
+    CHECK_FALSE(settings->rules("dc1").has_token);
     CHECK_THAT(settings->encode({"/"}), Contains("Basic bWU6\r\n") && Contains("Accept-Encoding: gzip"));
     CHECK(ApiSettings::create({.address = "https://a", .verifies_server = false})->rules("").channel ==
           Channel::unverified_tls);

@@ -243,8 +243,9 @@ OptionRows consul_options() {
          "Consul agent would look healthy, although nobody checks them", {.needs = "--consul"}},
         {"Consul", "--consul-failover", {"MODE", use_failover, "verified"},
          "Which servers from gossip to ask if CONSUL_HTTP_ADDR fails: verified, any or off. With verified, "
-         "they get a token or password only over verified TLS. With any, a member that poses as a server "
-         "can get it", {.needs = "--consul"}},
+         "they need a verified certificate if there is a token or password, or if the datacenter uses TLS, "
+         "and none is asked in place of 127.0.0.1 or ::1 without a token. With any, a member that poses as "
+         "a server is believed, and can get the token", {.needs = "--consul"}},
     };
     // clang-format on
 }
