@@ -88,8 +88,9 @@ public:
 #endif
 };
 
-/// Starts to watch a service. The token needs service:read on the service,
-/// and node:read on its nodes. Failures are retried and go to `log`, which may be null. Errors:
+/// Starts to watch a service. The token needs service:read on the service, and node:read on its
+/// nodes. A watch without a token warns once if it has found no instance while Consul denies by
+/// default. Failures are retried and go to `log`, which may be null. Errors:
 /// - `invalid_argument`: `node` is not from consul_config(), or the detail names the field or file.
 Result<std::unique_ptr<ConsulWatch>> watch_service(const Serf& node, ConsulQuery query,
                                                    const ConsulApi& api = ConsulApi::from_environment(),

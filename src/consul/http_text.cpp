@@ -39,7 +39,8 @@ HttpAnswer answer_of(const HttpHead& head, std::string body) {
             .since_leader = std::chrono::milliseconds(contact_ms),
             .is_compressed = in_lower_case(head.field("content-encoding")) == "gzip",
             .is_copy = head.field("x-consul-effective-consistency") == "stale",
-            .lacks_leader = head.field("x-consul-knownleader") == "false"};
+            .lacks_leader = head.field("x-consul-knownleader") == "false",
+            .denies_by_default = head.field("x-consul-default-acl-policy") == "deny"};
 }
 
 // Builds a head that Beast's parser accepts, with only the fields that say where the body ends and

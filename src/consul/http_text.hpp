@@ -35,6 +35,9 @@ struct HttpAnswer {
     bool is_compressed = false;  ///< The body is gzip.
     bool is_copy = false;        ///< X-Consul-Effective-Consistency is "stale".
     bool lacks_leader = false;   ///< X-Consul-KnownLeader is "false".
+    /// X-Consul-Default-ACL-Policy is "deny". Only Consul 1.9 and later report this.
+    bool denies_by_default = false;
+    bool is_anonymous = false;  ///< Our request had no token. ApiClient sets this.
 };
 
 // Whether the error may come from a server without a leader, which holds a request for a while, and

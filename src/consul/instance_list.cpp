@@ -58,6 +58,7 @@ bool add_instance(const Json& entry, serf::ConsulHealth worst_offered, InstanceL
 
 Result<InstanceList> read_instances(const Json& entries, serf::ConsulHealth worst_offered) {
     InstanceList list;
+    list.has_entries = !entries.empty();
     for (const Json& entry : entries) {
         if (!add_instance(entry, worst_offered, list))
             return Error{Errc::malformed_message, "the answer has a malformed instance"};

@@ -12,6 +12,7 @@ struct InstanceList {
     std::vector<serf::ConsulInstance> offered;  ///< Sorted by node and id.
     /// "NODE/ID" of the instances whose port is out of range. Consul's catalog takes any integer.
     std::set<std::string> skipped;
+    bool has_entries = false;  ///< The answer lists an instance, even if we do not offer it.
 };
 
 // `entries` must be a JSON array. Error: `malformed_message`, if an entry does not have the form

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "base/assert.hpp"
 #include "base/backoff.hpp"
@@ -89,8 +90,10 @@ Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answe
     auto list = read(answer);
     const Listing listing = list ? listing_of(*answer, *list) : Listing{};
     Outcome outcome{judge(query_, list ? std::optional(listing) : std::nullopt)};
+    if (list && list->has_entries) may_suspect_token_ = false;
     switch (outcome.judgment) {
         case Judgment::publish:
+            outcome.may_lack_token = suspects_missing_token(*answer);
             publish(std::move(*list), listing.index, Knowledge::confirmed, outcome);
             confirmed_ = now;
             status_ = {};
@@ -117,6 +120,14 @@ Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answe
     }
     assert_invariants();
     return outcome;
+}
+
+// Consul tells only callers with a token that it has hidden instances (agent/consul/rpc.go
+// maskResultsFilteredByACLs). For the others, its default policy is a hint, but no proof: the
+// anonymous token, or the default token of the host's client, may have the rights. So the empty
+// list is published all the same.
+bool Lookup::suspects_missing_token(const HttpAnswer& answer) {
+    return answer.is_anonymous && answer.denies_by_default && std::exchange(may_suspect_token_, false);
 }
 
 void Lookup::publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome) {

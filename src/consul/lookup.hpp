@@ -30,6 +30,8 @@ public:
         bool is_news = false;  ///< The list differs, or is confirmed for the first time.
         /// The instances that this answer adds to InstanceList::skipped, for their invalid port.
         std::vector<std::string> newly_skipped = {};
+        /// The list may be empty only for lack of a token. At most one outcome says so.
+        bool may_lack_token = false;
     };
 
     // `tags` are those of our node.
@@ -43,6 +45,8 @@ public:
     // Returns the published list, or an error until the first list has come.
     Result<serf::ConsulInstances> instances(TimePoint now) const;
     const Result<void>& status() const { return status_; }
+    // What a token needs for this lookup.
+    const std::string& permission() const { return permission_; }
     // Whether a program may rely on the list, so that ConsulWatch::wait_until_known() returns.
     bool is_known() const { return knowledge_ >= Knowledge::allowed; }
 
@@ -58,6 +62,7 @@ private:
 
     void assert_invariants() const;
     Result<InstanceList> read(const Result<HttpAnswer>& answer) const;
+    bool suspects_missing_token(const HttpAnswer& answer);
     void publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome);
     void ask_soon(TimePoint now, Query::Kind kind);
     void on_failure(TimePoint now, const Error& error);
@@ -70,6 +75,7 @@ private:
     serf::ConsulInstances published_;
     std::set<std::string> skipped_;
     bool has_seen_instance_ = false;
+    bool may_suspect_token_ = true;  // until an answer lists an instance, or we have said so once
     TimePoint confirmed_{};
     Result<void> status_ = Error{Errc::no_response, "Consul has not answered yet"};
     Query query_;

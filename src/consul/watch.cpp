@@ -101,6 +101,11 @@ private:
         waits_.look();
         if (outcome.judgment == consul::Judgment::fail_over) client_.forget_server(lookup_.status().error());
         log_status();
+        if (outcome.may_lack_token)
+            log_.warn(
+                "Consul lists no instance of {service}, but it denies by default, and we have no token; if "
+                "there are instances, set CONSUL_HTTP_TOKEN to a token with {permission}",
+                {{"service", query_.name}, {"permission", lookup_.permission()}});
         if (!outcome.newly_skipped.empty())
             log_.warn(
                 "skipping {count} instances of {service} whose port is not from 0 to 65535: {instances}",

@@ -346,6 +346,17 @@ def discovery_max_stale_serves_only_in_place_of_a_leader(bench):
     require("the first answer was enough", server.count("&stale") == 0)
 
 
+def only_an_anonymous_watch_warns_that_consul_denies_by_default(bench):
+    for policy, token, warnings in (("deny", {}, 1), ("allow", {}, 0), ("deny", {"HTTP_TOKEN": SECRET}, 0)):
+        server = Server(bench, CONFIGURED, port := free_port())
+        server.set(list_of().replace("\r\n", f"\r\nX-Consul-Default-Acl-Policy: {policy}\r\n", 1))
+        client = bench.program(f"client-{len(bench.nodes)}", CONFIGURED, HTTP_ADDR=f"{CONFIGURED}:{port}", **token)
+        client.must("watch web", "known web max")
+        wait_until("two empty lists are confirmed", lambda server=server: server.count("index=") >= 2)
+        client.end()
+        require(f"there are {warnings} warnings with {policy} and {token}", client.log().count("CONSUL_HTTP_TOKEN") == warnings)
+
+
 def variables_mean_what_they_mean_to_consul(bench):
     plain = Server(bench, CONFIGURED, port := free_port())
     Server(bench, CONFIGURED, tls_port := free_port(), bench.certificate("server.dc1.consul"))
@@ -377,7 +388,7 @@ PARTS = {
                  no_server_is_asked_without_the_token_of_the_hosts_client, a_clients_certificate_proves_no_server),
     "watches": (blocked_watches_let_health_and_the_end_through, wait_until_synced_waits_for_the_last_health,
                 a_bad_answer_changes_nothing_and_is_reported, a_leader_that_replays_its_log_changes_no_list,
-                discovery_max_stale_serves_only_in_place_of_a_leader),
+                discovery_max_stale_serves_only_in_place_of_a_leader, only_an_anonymous_watch_warns_that_consul_denies_by_default),
     "variables": (variables_mean_what_they_mean_to_consul,),
 }
 

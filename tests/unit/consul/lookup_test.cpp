@@ -62,6 +62,33 @@ TEST_CASE("a watch that has never seen an instance reports that the token hides 
     CHECK(lookup.on_answer({}, hidden).is_news);
 }
 
+HttpAnswer anonymous_under_deny(const std::string& entries) {
+    HttpAnswer answer = listing(entries);
+    answer.is_anonymous = answer.denies_by_default = true;
+    return answer;
+}
+
+TEST_CASE("an anonymous watch suspects the token once, when its empty list is confirmed") {
+    Lookup lookup({.name = "web"}, {});
+    CHECK_FALSE(lookup.on_answer({}, anonymous_under_deny("")).may_lack_token);
+    CHECK(lookup.on_answer({}, anonymous_under_deny("")).may_lack_token);
+    CHECK(lookup.instances({}).value().status);
+    for (int i = 0; i < 4; ++i) CHECK_FALSE(lookup.on_answer({}, anonymous_under_deny("")).may_lack_token);
+}
+
+TEST_CASE("a watch suspects no token if it has one, if Consul allows, or if it has seen an instance") {
+    Lookup lookup({.name = "web"}, {});
+    HttpAnswer empty = anonymous_under_deny("");
+    SECTION("it has a token") { empty.is_anonymous = false; }
+    SECTION("Consul allows by default") { empty.denies_by_default = false; }
+    SECTION("it has seen an instance") {
+        const HttpAnswer seen = anonymous_under_deny(entry("a", GENERATE("passing", "critical")));
+        for (int i = 0; i < 2; ++i) CHECK_FALSE(lookup.on_answer({}, seen).may_lack_token);
+    }
+    for (int i = 0; i < 2; ++i) CHECK_FALSE(lookup.on_answer({}, empty).may_lack_token);
+    CHECK(lookup.instances({}).value().empty());
+}
+
 TEST_CASE("a watch offers what Consul's DNS offers") {
     const bool only_passing = GENERATE(false, true);
     Lookup lookup({.name = "web", .only_passing = only_passing}, {});
