@@ -1,5 +1,5 @@
 // serf::Config: the settings of a Serf node. Start from lan(), wan() or local(), or from
-// consul_config() for Consul. Set `node.name`, or take the host's name with
+// consul_config() for Consul. Set `node.name`, or, outside Consul, take the host's name with
 // memberlist::Config::production(node). Then pass the Config to Serf::create().
 #pragma once
 

@@ -27,7 +27,9 @@ struct ConsulClient {
 };
 
 // Returns Config::lan() with Consul's LAN port, protocol and tags, and Config::is_consul_client.
-// As in Consul, seeds are tried only until one is reached. You may add tags of your own. Errors:
+// As in Consul, seeds are tried only until one is reached. You may add tags of your own.
+// Set `node.name` to a name other than the host's, which Config::production() would fill in: a
+// Consul agent on this host has that name, too, and can lose it to this node. Errors:
 // - `invalid_argument`: the detail names the field and says what is allowed.
 MEMBERLIST_API Result<Config> consul_config(const ConsulClient& client);
 

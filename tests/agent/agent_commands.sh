@@ -49,7 +49,7 @@ report "and nothing else" "$(<"$dir/out")"
 
 # ---- keys in Consul ----
 
-start consul "$program" --consul --build 1.20.0 --node-id-file "$dir/id" --bind 127.0.0.1:0 --events json \
+start consul "$program" --consul --name c --build 1.20.0 --node-id-file "$dir/id" --bind 127.0.0.1:0 --events json \
     --control "$dir/consul.sock" --rpc "$own_net.1:7373" --encrypt "$("$program" keygen)"
 # installs_key WHAT WORDS...: WORDS choose the agent.
 installs_key() {

@@ -10,15 +10,6 @@
 
 namespace memberlist::agent {
 
-void warn_of_shared_name(const Options& options, const Logger& log) {
-    const bool has_other_port = options.config.bind_port != gossip_port(true);
-    if (!options.serf.consul.is_on || !has_other_port || options.is_given("name")) return;
-    log.warn(
-        "this agent has the host's name, {node}, which can lock a Consul agent on this host out of gossip; "
-        "choose another with --name",
-        {{"node", options.config.name}});
-}
-
 std::string explain_bind_failure(const Error& error, const Options& options) {
     std::string text = error.message();
     if (options.serf.consul.is_on && text.ends_with(" in use"))

@@ -9,9 +9,6 @@ namespace memberlist::agent {
 
 struct Options;
 
-// Warns if Consul's own agent may be running on this host under the same default name as this
-// agent.
-void warn_of_shared_name(const Options& options, const Logger& log);
 // The message of a `bind_failed`, with what to do if Consul's own agent may have the port.
 std::string explain_bind_failure(const Error& error, const Options& options);
 

@@ -205,7 +205,8 @@ OptionRows consul_options() {
     return {
         {"Consul", "--consul", {"", use_consul},
          "Join a Consul datacenter as a client. This is --serf with the tags that Consul expects, and "
-         "accepts the options for --serf. Addresses without a port get Consul's LAN port, 8301"},
+         "accepts the options for --serf. Addresses without a port get Consul's LAN port, 8301. With another "
+         "port in --bind, it needs --name"},
         {"Consul", "--datacenter", takes("NAME", parse_field<&Client::datacenter>, &Client::datacenter),
          "Name of the datacenter", {.needs = "--consul"}},
         {"Consul", "--build", takes("X.Y.Z", parse_field<&Client::build>, &Client::build),
@@ -267,6 +268,12 @@ Result<void> apply_consul(Options& options) {
     if (options.config.bind_port == wan_port) return refused("--bind: port 8302 is only for servers");
     if (options.config.advertise && options.config.advertise->port == wan_port)
         return refused("--advertise: port 8302 is only for servers");
+    // Another port suggests that Consul's own agent runs on this host, and has the same default
+    // name. If we start first, that agent loses the vote on the name, and gives up gossip.
+    if (options.config.bind_port != lan_port && !options.is_given("name"))
+        return refused(
+            "needs --name if its port is not 8301, because the default, the host's name, can lock a Consul "
+            "agent on this host out of gossip");
     const auto preset = serf::consul_config(consul);
     if (!preset) return refused(preset.error().detail);
     if (!options.is_given("dead_node_reclaim_time"))

@@ -209,7 +209,6 @@ ExitCode run_agent(Options options) {
         context->list.shutdown();
         return refuse(http.error(), options);
     }
-    warn_of_shared_name(options, Logger(options.config.log, options.config.log_level, options.config.name));
     const ExitCode code = serve_until_stopped(*node, *context, options, process);
     if (const auto unwritten = process.events.finish(output_timeout); unwritten > 0)
         complain("standard output has stalled or failed; the last " + std::to_string(unwritten) +

@@ -2,30 +2,35 @@
 #include "agent/node/consul_hints.hpp"
 
 #include "agent/options/option_parser.hpp"
+#include "agent/system/error_output.hpp"
+#include "captured_output.hpp"
 #include "support/catch.hpp"
-#include "support/log_recorder.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent::consul_hints_test {
 namespace {
 
-Options in_consul(std::vector<const char*> arguments) {
+std::variant<Options, ExitCode> parse_client(std::vector<const char*> arguments) {
     arguments.insert(arguments.begin(), {"memberlist-agent", "--consul", "--build", "1.20.1", "--node-id",
                                          "8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11"});
-    return std::get<Options>(parse_command_line(static_cast<int>(arguments.size()), arguments.data()));
+    return parse_command_line(static_cast<int>(arguments.size()), arguments.data());
 }
 
-std::string warning_for(const Options& options) {
-    memberlist::test::LogRecorder log;
-    warn_of_shared_name(options, log.logger());
-    return log.lines.empty() ? "" : log.lines.front();
+Options in_consul(std::vector<const char*> arguments) {
+    return std::get<Options>(parse_client(std::move(arguments)));
 }
 
-TEST_CASE("an agent with another port than Consul's is asked for a name", "[tools]") {
-    CHECK_THAT(warning_for(in_consul({"--bind", "127.0.0.1:8311"})),
-               Catch::StartsWith("[WARN]") && Catch::Contains("--name"));
-    CHECK(warning_for(in_consul({"--bind", "127.0.0.1:8311", "--name", "a"})).empty());
-    CHECK(warning_for(in_consul({"--bind", "127.0.0.1"})).empty());
-    CHECK(warning_for(Options()).empty());
+TEST_CASE("an agent with another port than Consul's is refused without a name", "[tools]") {
+    const test::Captured errors(STDERR_FILENO);
+    const auto outcome = parse_client({"--bind", GENERATE("127.0.0.1:8311", "127.0.0.1:0")});
+    finish_errors(memberlist::test::patience);
+    CHECK(std::holds_alternative<ExitCode>(outcome));
+    CHECK_THAT(errors.text(), Catch::Contains("needs --name"));
+}
+
+TEST_CASE("an agent in Consul needs either a name or Consul's port", "[tools]") {
+    CHECK(in_consul({"--bind", "127.0.0.1:8311", "--name", "a"}).config.name == "a");
+    CHECK_FALSE(in_consul({"--bind", "127.0.0.1"}).config.name.empty());
 }
 
 TEST_CASE("in Consul, the error for a port in use asks for another port and a name", "[tools]") {
