@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""consul_api.py BIN secrets|failover|watches|variables
+"""consul_api.py BIN secrets|failover|watches|variables|maintenance
 
 Registrations and watches against mock servers of Consul's HTTP API on loopback."""
 import base64
@@ -11,6 +11,7 @@ import pathlib
 import shutil
 import socketserver
 import ssl
+import subprocess
 import sys
 import threading
 import time
@@ -18,7 +19,7 @@ import urllib.parse
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from consul_program import Bench, require, wait_until
-from nodes import checks_bounds, free_port
+from nodes import Node, checks_bounds, free_port
 
 CONFIGURED, GOSSIPED = "127.0.0.1", "127.0.0.2"
 NAMED_SERVER = "127.0.0.3"  # unlike CONFIGURED, it is not taken for the host's Consul client
@@ -46,11 +47,15 @@ class Catalog:
 
     def __init__(self):
         self.services, self.checks, self.index = [], [], 1
+        self.history = []  # the health of the service after each write
 
     def answer(self, path, body):
         if path.endswith("/catalog/register"):
             self.services = [body["Service"]]
-            return bool(self.store(body["Check"]))
+            if "Check" in body:
+                return bool(self.store(body["Check"]))
+            self.history.append(self.checks[0]["Status"] if self.checks else "passing")
+            return True
         if path.endswith("/txn"):
             return {"Results": [{"Check": self.store(body[0]["Check"]["Check"])}]}
         if "/node-services/" in path:
@@ -61,6 +66,7 @@ class Catalog:
 
     def store(self, check):
         self.index += 1
+        self.history.append(check["Status"])
         self.checks = [check | {"ModifyIndex": self.index}]
         return self.checks[0]
 
@@ -379,6 +385,41 @@ def variables_mean_what_they_mean_to_consul(bench):
     look_up(HTTP_ADDR=f"https://{CONFIGURED}:{tls_port}", HTTP_SSL="no", CAPATH=subfolder.parent)
 
 
+def only_kept_maintenance_outlasts_a_restart_of_the_agent(bench):
+    server = Server(bench, CONFIGURED, port := free_port())
+    member = bench.program("server", GOSSIPED, role="consul")
+    agent, control = f"{bench.bin}/memberlist-agent", ["--control", str(bench.folder / "agent.sock")]
+
+    def start_agent():
+        """Returns the agent once it has registered its service in an empty catalog."""
+        server.catalog = Catalog()
+        node = Node(bench.folder / f"agent-{len(bench.nodes)}", f"agent-{len(bench.nodes)}")
+        bench.launch(node, [agent, "--consul", "--name", "agent", "--bind", f"{CONFIGURED}:{node_port}", "--build", "1.7.3",
+                            "--node-id-file", str(bench.folder / "id"), "--service", "web:80", "--join", member.address, *control],
+                     env={"CONSUL_HTTP_ADDR": f"{CONFIGURED}:{port}"})
+        wait_until("the agent has registered", lambda: "Consul lists all services" in node.log())
+        return node
+
+    def maint(*words):
+        done = subprocess.run([agent, "maint", *words, *control], capture_output=True, text=True, check=False)
+        require(f"maint {words} succeeds: {done.stderr}", done.returncode == 0)
+        return done.stderr
+
+    node_port = free_port()
+    node = start_agent()
+    require("plain maintenance says that a restart ends it", "restart" in maint("enable"))
+    node.kill()
+    node = start_agent()
+    require("the restart has ended it", not server.catalog.checks)
+    require("kept maintenance has no warning", not maint("enable", "--keep", "--reason", "disk") + maint("enable"))
+    node.kill()
+    start_agent()
+    require("the service was never offered", set(server.catalog.history) == {"critical"})
+    wait_until("Consul has the reason", lambda: server.catalog.checks[0]["Output"] == "in maintenance: disk")
+    require("its end has no warning", not maint("disable"))
+    require("the service is offered again", server.catalog.checks[0]["Status"] == "passing")
+
+
 PARTS = {
     "secrets": (a_forged_server_gets_no_secret, a_verified_server_gets_the_token, the_option_widens_the_failover_or_turns_it_off,
                 a_token_that_comes_later_does_not_take_an_unverified_connection),
@@ -390,6 +431,7 @@ PARTS = {
                 a_bad_answer_changes_nothing_and_is_reported, a_leader_that_replays_its_log_changes_no_list,
                 discovery_max_stale_serves_only_in_place_of_a_leader, only_an_anonymous_watch_warns_that_consul_denies_by_default),
     "variables": (variables_mean_what_they_mean_to_consul,),
+    "maintenance": (only_kept_maintenance_outlasts_a_restart_of_the_agent,),
 }
 
 if __name__ == "__main__":

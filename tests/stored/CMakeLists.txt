@@ -6,7 +6,7 @@ target_compile_definitions(stored_tests PRIVATE MEMBERLIST_STORED_FOLDER="${CMAK
 memberlist_test_cases(stored_tests stored unit)
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
-foreach(part version-1 version-1-tables version-1-guests version-2)
+foreach(part version-1 version-1-tables version-1-guests version-2 version-3)
     memberlist_test(loopback "stored: the agent opens its files, ${part}" QUICK
         ${here}/agent_files.py ${CMAKE_BINARY_DIR}/bin ${part})
 endforeach()

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""agent_files.py BIN version-1|version-1-tables|version-1-guests|version-2
+"""agent_files.py BIN version-1|version-1-tables|version-1-guests|version-2|version-3
 
 Starts the agent in BIN with the files in files/, and checks that what they say has its effect.
 
@@ -7,6 +7,7 @@ Starts the agent in BIN with the files in files/, and checks that what they say 
   version-1-tables   the configuration of tables
   version-1-guests   the configuration of dskit's transport, TLS and Consul's services, and Consul's token
   version-2          Serf's configuration in JSON
+  version-3          the maintenance that `maint enable --keep` has stored
 """
 import base64
 import hashlib
@@ -126,9 +127,19 @@ def check_version_2(cluster: Cluster) -> None:
     expect("Serf's folder: the handlers", set(info["event_handlers"]), {"user:flush", "query:size"})
 
 
+def check_version_3(cluster: Cluster) -> None:
+    seed = cluster.start("seed", "--consul", "--build", "1.20.0", "--node-id-file", "seed-id")
+    address, _ = serve_catalog(cluster, token="stored-consul-token")
+    services = [f"--service={service}" for service in ("web:80", "db:81", "db:82")]
+    agent = cluster.start("drained", "--consul", "--build", "1.20.0", "--node-id-file", "drained-id", *services,
+                          "--join", seed.address, CONSUL_HTTP_ADDR=address, CONSUL_HTTP_TOKEN_FILE="consul-token")
+    expect("the kept maintenance", [one["note"] for one in agent.get("/v1/maint")["services"]],
+           ["in maintenance", 'in maintenance: a "restore"', "in maintenance: new disk in Zürich"])
+
+
 def main() -> None:
     checks = {"version-1": check_version_1, "version-1-tables": check_tables, "version-1-guests": check_guests,
-              "version-2": check_version_2}
+              "version-2": check_version_2, "version-3": check_version_3}
     if len(sys.argv) != 3 or sys.argv[2] not in checks:
         raise SystemExit(__doc__)
     programs = pathlib.Path(sys.argv[1]).resolve()

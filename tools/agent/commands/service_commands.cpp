@@ -31,8 +31,15 @@ Result<Json> change_maintenance(CommandContext& node, const Json& arguments,
     // An empty name, as from a script's unset variable, does not stand for all services.
     std::optional<std::string> service;
     if (arguments.contains("service")) service = text_in(arguments, "service");
-    if (auto set = node.services->set_maintenance(service, reason, consul_timeout); !set) return set.error();
-    return list_services(node, arguments);
+    using enum AgentServices::Lasts;
+    const auto lasts = arguments.value("keep", false) ? until_disabled : until_restart;
+    if (auto set = node.services->set_maintenance(service, reason, consul_timeout, lasts); !set)
+        return set.error();
+    auto answer = list_services(node, arguments);
+    if (answer && reason && !node.services->is_kept(service))
+        (*answer)["warning"] =
+            "a restart of the agent ends this maintenance; --keep makes it last until 'maint disable'";
+    return answer;
 }
 
 Result<Json> enable_maintenance(CommandContext& node, const Json& arguments) {
@@ -52,10 +59,12 @@ std::vector<Command> service_commands() {
          .help = "With --service: list the services' maintenance and health",
          .run = list_services},
         {.name = "maint enable",
-         .help = "Make services critical, and wait until Consul knows",
+         .help = "Make services critical, and wait until Consul knows; a restart ends it",
          .arguments =
              {service,
-              {.name = "reason", .form = Arg::option, .help = "A note that Consul shows", .value = "TEXT"}},
+              {.name = "reason", .form = Arg::option, .help = "A note that Consul shows", .value = "TEXT"},
+              {"keep", Arg::flag,
+               "Last across restarts, until 'maint disable'; the agent needs --node-id-file"}},
          .changes = true,
          .run = enable_maintenance},
         {.name = "maint disable",

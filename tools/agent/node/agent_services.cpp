@@ -37,11 +37,18 @@ Result<std::unique_ptr<AgentServices>> AgentServices::start(const serf::Serf& no
 
 AgentServices::AgentServices(std::unique_ptr<serf::ConsulRegistration> registration,
                              const ConsulOptions& options, const IpAddress& advertised, Logger log)
-    : log_(std::move(log)), registration_(std::move(registration)) {
+    : log_(std::move(log)),
+      maintenance_file_(options.maintenance_file),
+      registration_(std::move(registration)),
+      kept_(options.kept_maintenance) {
     for (const serf::ConsulService& service : options.services)
         services_.push_back({.name = service.name, .id = consul::id_of(service)});
     // Hold the lock so that no check's result is published before all checks are listed.
     const std::lock_guard lock(mutex_);
+    for (ServiceState& state : services_) {
+        state.maintenance = kept_.reason_for(state.id);
+        if (state.maintenance) publish(state, {});
+    }
     for (const ServiceCheck& check : options.checks) {
         const serf::ConsulService& service = options.services.at(check.service);
         ServiceState& state = services_.at(check.service);
@@ -73,20 +80,24 @@ std::string AgentServices::why_unregistered() const {
 }
 
 Result<void> AgentServices::set_maintenance(const std::optional<std::string>& service,
-                                            const std::optional<std::string>& reason, Duration timeout) {
+                                            const std::optional<std::string>& reason, Duration timeout,
+                                            Lasts lasts) {
     const std::shared_lock use(in_use_);
     if (is_stopped_) return Errc::shutting_down;
-    const auto is_meant = [&](const ServiceState& any) {
-        return !service || service == any.name || service == any.id;
-    };
-    if (std::ranges::none_of(services_, is_meant))
-        return Error{
-            Errc::invalid_argument,
-            "this agent has no service " + consul::in_quotes(service.value_or("")) + ", only " + names()};
     {
         const std::lock_guard lock(mutex_);
+        const bool is_configured =
+            std::ranges::any_of(services_, [&](const ServiceState& any) { return any.is_meant_by(service); });
+        const bool ends_that_of_a_former_service = !reason && service && kept_.mentions(*service);
+        if (!is_configured && !ends_that_of_a_former_service)
+            return Error{
+                Errc::invalid_argument,
+                "this agent has no service " + consul::in_quotes(service.value_or("")) + ", only " + names()};
+        if (!reason || lasts == Lasts::until_disabled) {
+            if (auto stored = store(service, reason); !stored) return stored;
+        }
         for (ServiceState& state : services_) {
-            if (!is_meant(state)) continue;
+            if (!state.is_meant_by(service)) continue;
             const HealthReport before = state.report();
             state.maintenance = reason;
             publish(state, before);
@@ -95,11 +106,42 @@ Result<void> AgentServices::set_maintenance(const std::optional<std::string>& se
     return await_consul(timeout);
 }
 
+bool AgentServices::is_kept(const std::optional<std::string>& service) const {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::all_of(services_, [&](const ServiceState& any) {
+        return !any.is_meant_by(service) || kept_.reason_for(any.id).has_value();
+    });
+}
+
 void AgentServices::stop() {
     is_stopped_ = true;
     const std::lock_guard use(in_use_);
     checkers_.clear();
     registration_.reset();
+}
+
+// The end of maintenance is written only if it changes the file, so that an agent that keeps
+// nothing needs no writable folder. The caller holds `mutex_`.
+Result<void> AgentServices::store(const std::optional<std::string>& service,
+                                  const std::optional<std::string>& reason) {
+    std::vector<std::string> ids;
+    ids.reserve(services_.size());
+    for (const ServiceState& state : services_) ids.push_back(state.id);
+    KeptMaintenance next = kept_;
+    if (reason) {
+        next.enable(service, *reason);
+    } else {
+        next.disable(service, ids);
+        if (next == kept_) return {};
+    }
+    if (maintenance_file_.empty())
+        return Error{Errc::invalid_argument,
+                     "--keep needs an agent that runs with --node-id-file, beside which it is stored"};
+    if (const auto written = next.write(maintenance_file_); !written)
+        return Error{Errc::invalid_argument,
+                     written.error().message() + "; nothing has changed, so correct that and try again"};
+    kept_ = std::move(next);
+    return {};
 }
 
 void AgentServices::on_checked(ServiceState& service, std::size_t check, HealthReport result) {

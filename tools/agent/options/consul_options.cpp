@@ -59,6 +59,7 @@ Result<void> use_node_id_file(Options& to, const std::string& path) {
     if (!uuid) return uuid.error();
     to.serf.consul.client.node_id = *uuid;
     if (is_new) to.serf.consul.new_id_file = path;
+    to.serf.consul.maintenance_file = KeptMaintenance::file_beside(path);
     return {};
 }
 
@@ -173,6 +174,23 @@ Result<void> add_service_check(ConsulOptions& options, const std::string& text) 
     return {};
 }
 
+// A service that is kept in maintenance is critical from its first registration on, so that Consul
+// does not offer it for a moment. An unreadable file may name any service, so it is refused.
+Result<void> restore_maintenance(ConsulOptions& options) {
+    if (options.maintenance_file.empty() || options.services.empty()) return {};
+    auto kept = KeptMaintenance::read(options.maintenance_file);
+    if (!kept)
+        return Error{Errc::invalid_argument,
+                     options.maintenance_file + ", the file of 'maint enable --keep': " +
+                         kept.error().message() + "; repair it, or delete it to end the maintenance"};
+    options.kept_maintenance = std::move(*kept);
+    for (serf::ConsulService& service : options.services) {
+        if (options.kept_maintenance.reason_for(consul::id_of(service)))
+            service.health = serf::ConsulHealth::critical;
+    }
+    return {};
+}
+
 Result<void> complete_services(ConsulOptions& options) {
     for (const std::string& text : options.service_tags)
         for_services(options.services, text,
@@ -186,7 +204,8 @@ Result<void> complete_services(ConsulOptions& options) {
     for (const std::string& text : options.service_checks) {
         if (auto added = add_service_check(options, text); !added) return added;
     }
-    return set_addresses_and_weights(options);
+    if (auto set = set_addresses_and_weights(options); !set) return set;
+    return restore_maintenance(options);
 }
 
 template <class Value>
@@ -215,7 +234,8 @@ OptionRows consul_options() {
          "Id of this node, which no other member may have. Either this or --node-id-file is required",
          {.needs = "--consul"}},
         {"Consul", "--node-id-file", {"FILE", use_node_id_file},
-         "Read the id from this file, or create the file with a new id",
+         "Read the id from this file, or create the file with a new id. 'maint enable --keep' writes "
+         "FILE.maint",
          {.needs = "--consul", .excludes = {"--node-id"}}},
         {"Consul", "--service", takes_each("NAME:PORT", parse_service, adds_to(&ConsulOptions::services)),
          "Keep this service in Consul's catalog and DNS. CONSUL_HTTP_ADDR, CONSUL_HTTP_TOKEN and Consul's "

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "agent/options/check_url.hpp"
+#include "agent/options/kept_maintenance.hpp"
 #include "memberlist/result.hpp"
 #include "serf/consul.hpp"
 #include "serf/consul_services.hpp"
@@ -25,6 +26,9 @@ struct ConsulOptions {
     /// The file in which save_node_id() stores a newly generated node id; empty if the id is not
     /// new.
     std::string new_id_file;
+    /// The file for `maint enable --keep`; empty without --node-id-file.
+    std::string maintenance_file;
+    KeptMaintenance kept_maintenance;  ///< What apply_consul() has read from that file.
     std::vector<serf::ConsulService> services;
     /// The values of --service-tag. apply_consul() copies this and the next three lists into
     /// `services`.
@@ -42,7 +46,8 @@ struct ConsulOptions {
     bool needs_api() const { return prunes || !services.empty(); }
 };
 
-// Sets the tags that Consul expects, and Consul's defaults. Error: `invalid_argument`.
+// Sets the tags that Consul expects, and Consul's defaults, and reads the kept maintenance. Error:
+// `invalid_argument`.
 Result<void> apply_consul(Options& options);
 
 // Creates the file of --node-id-file if it is missing; the id must outlive a restart. Call it

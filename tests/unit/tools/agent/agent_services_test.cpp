@@ -10,6 +10,7 @@
 #include "agent/system/error_output.hpp"
 #include "agent/system/tcp_listener.hpp"
 #include "captured_output.hpp"
+#include "scratch_folder.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 
@@ -26,8 +27,9 @@ constexpr auto warning = serf::ConsulHealth::warning;
 constexpr auto critical = serf::ConsulHealth::critical;
 
 std::variant<Options, ExitCode> parse_client(const Lines& words) {
-    std::vector<const char*> all{"memberlist-agent", "--name=a", "--consul", "--build=1.20.1",
-                                 "--node-id=8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11"};
+    std::vector<const char*> all{"memberlist-agent", "--name=a", "--consul", "--build=1.20.1"};
+    if (words.empty() || !words.back().starts_with("--node-id-file"))
+        all.push_back("--node-id=8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11");
     for (const std::string& word : words) all.push_back(word.c_str());
     return parse_command_line(static_cast<int>(all.size()), all.data());
 }
@@ -72,6 +74,24 @@ struct ServingAgent {
     RecordingRegistration& catalog;
     AgentServices services;
 };
+
+// An agent's folder, which outlasts its restarts.
+struct StateFolder : memberlist::test::ScratchFolder {
+    Lines with_id_file(Lines words) const {
+        words.push_back("--node-id-file=" + path("id"));
+        return words;
+    }
+    // The services that an agent with `words` starts in maintenance, with their reasons.
+    Lines drained_at_start(const Lines& words) const {
+        Lines drained;
+        for (const ServiceState& state : ServingAgent(with_id_file(words)).services.states()) {
+            if (state.maintenance) drained.push_back(state.id + ' ' + state.maintenance.value_or(""));
+        }
+        return drained;
+    }
+};
+
+constexpr auto kept = AgentServices::Lasts::until_disabled;
 
 struct HealthPage {
     std::string url() const { return "http://" + bound_address(listener).to_string() + "/health"; }
@@ -267,6 +287,142 @@ TEST_CASE("maintenance succeeds only once Consul has it, and delays no shutdown"
     agent.services.stop();
     CHECK(waiting.get().error().code == Errc::shutting_down);
     CHECK(agent.services.set_maintenance({}, {}, patience).error().code == Errc::shutting_down);
+}
+
+TEST_CASE("a service in kept maintenance is never offered at a restart", "[tools][services]") {
+    const StateFolder folder;
+    const Lines words = folder.with_id_file({"--service=web:80", "--service=db:81"});
+    REQUIRE(ServingAgent(words).services.set_maintenance("web", "disk", patience, kept));
+    CHECK(client_options(words).services.at(0).health == critical);
+    CHECK_FALSE(client_options(words).services.at(1).health.has_value());
+    ServingAgent restarted(words);
+    CHECK(restarted.services.states().at(0).report() == HealthReport{critical, "in maintenance: disk"});
+    CHECK(restarted.catalog.writes() == Lines{"web out"});
+    REQUIRE(restarted.services.set_maintenance({}, {}, patience));
+    CHECK(restarted.catalog.writes() == Lines{"web out", "web in"});
+    CHECK_FALSE(client_options(words).services.at(0).health.has_value());
+}
+
+TEST_CASE("kept maintenance lasts until it is disabled for that service", "[tools][services]") {
+    struct Change {
+        std::optional<std::string> service;
+        std::optional<std::string> reason;  // absent for `maint disable`
+        AgentServices::Lasts lasts = kept;
+    };
+    struct Row {
+        const char* situation;
+        std::vector<Change> changes;
+        Lines right;
+    };
+    constexpr auto plain = AgentServices::Lasts::until_restart;
+    const Lines words{"--service=web:80", "--service=web:81", "--service=db:82"};
+    for (const Row& row : std::initializer_list<Row>{
+             {"it is not kept", {{{}, "a", plain}}, {}},
+             {"all are kept", {{{}, "a"}}, {"web:80 a", "web:81 a", "db:82 a"}},
+             {"an id is kept", {{"web:81", "a"}}, {"web:81 a"}},
+             {"a plain one follows", {{"db", "a"}, {{}, "b", plain}}, {"db:82 a"}},
+             {"a narrower one follows", {{"web", "a"}, {"web:80", "b"}}, {"web:80 b", "web:81 a"}},
+             {"a wider one follows", {{"web:80", "a"}, {"web", "b"}}, {"web:80 b", "web:81 b"}},
+             {"all are disabled", {{"web:80", "a"}, {"db", "b"}, {{}, {}}}, {}},
+             {"a name is disabled", {{{}, "a"}, {"web:80", "b"}, {"web", {}}}, {"db:82 a"}},
+             {"an id is disabled", {{{}, "a"}, {"web", "b"}, {"web:80", {}}}, {"web:81 b", "db:82 a"}},
+             {"an id within a name is disabled", {{"web", "a"}, {"web:80", {}}}, {"web:81 a"}},
+             {"another is disabled", {{"db", "a"}, {"web", {}}}, {"db:82 a"}},
+             {"the reason is odd", {{"db", "\"\r\n\x7f\xef\xbb\xbf"}}, {"db:82 \"\r\n\x7f\xef\xbb\xbf"}}}) {
+        INFO(row.situation);
+        const StateFolder folder;
+        ServingAgent agent(folder.with_id_file(words));
+        for (const Change& change : row.changes)
+            REQUIRE(agent.services.set_maintenance(change.service, change.reason, patience, change.lasts));
+        CHECK(folder.drained_at_start(words) == row.right);
+        CHECK(agent.services.is_kept({}) == (row.right.size() == words.size()));
+    }
+}
+
+TEST_CASE("kept maintenance follows services that change between two starts", "[tools][services]") {
+    const StateFolder folder;
+    ServingAgent first(folder.with_id_file({"--service=web:80", "--service=db:81"}));
+    REQUIRE(first.services.set_maintenance({}, "a", patience, kept));
+    CHECK(folder.drained_at_start({"--service=new:82"}) == Lines{"new:82 a"});
+    REQUIRE(first.services.set_maintenance("db", {}, patience));
+    CHECK(folder.drained_at_start({"--service=web:90", "--service=new:82"}) == Lines{"web:90 a"});
+
+    ServingAgent without_web(folder.with_id_file({"--service=db:81"}));
+    REQUIRE(without_web.services.set_maintenance("db", "b", patience, kept));
+    CHECK(folder.drained_at_start({"--service=web:80"}) == Lines{"web:80 a"});
+    CHECK_FALSE(without_web.services.set_maintenance("web", "b", patience, kept));
+    for (const char* const unknown : {"", "*", "new"})
+        CHECK_FALSE(without_web.services.set_maintenance(unknown, {}, patience));
+    CHECK(without_web.services.set_maintenance("web", {}, patience));
+    CHECK(folder.drained_at_start({"--service=web:80", "--service=db:81"}) == Lines{"db:81 b"});
+}
+
+TEST_CASE("maintenance is kept even if Consul has not confirmed it", "[tools][services]") {
+    const StateFolder folder;
+    ServingAgent agent(folder.with_id_file({"--service=web:80"}));
+    agent.catalog.is_down = true;
+    CHECK(agent.services.set_maintenance({}, "a", {}, kept).error().code == Errc::timed_out);
+    CHECK(folder.drained_at_start({"--service=web:80"}) == Lines{"web:80 a"});
+}
+
+TEST_CASE("maintenance that cannot be kept changes nothing, and plain one needs no file",
+          "[tools][services]") {
+    const StateFolder folder;
+    Lines words{"--service=web:80"};
+    std::string reason;
+    std::string cause = "needs an agent that runs with --node-id-file";
+    SECTION("there is no file for the id") {}
+    SECTION("the folder cannot be written") {
+        words.push_back("--node-id-file=" + folder.path("absent/id"));
+        cause = "cannot write " + folder.path("absent/id.maint");
+    }
+    SECTION("the file would be too large to read") {
+        words = folder.with_id_file(words);
+        reason.assign(std::size_t{1} << 20, 'a');
+        cause = "too long";
+    }
+    ServingAgent agent(words);
+    CHECK_THAT(agent.services.set_maintenance({}, reason, patience, kept).error().message(),
+               Catch::Contains(cause));
+    CHECK(agent.catalog.writes().empty());
+    CHECK(agent.services.set_maintenance({}, "", patience));
+    CHECK_FALSE(agent.services.is_kept({}));
+    CHECK(agent.services.set_maintenance({}, {}, patience));
+    CHECK(folder.entries() == 0);
+}
+
+TEST_CASE("keeping maintenance again restores a file that was deleted", "[tools][services]") {
+    const StateFolder folder;
+    ServingAgent agent(folder.with_id_file({"--service=web:80"}));
+    REQUIRE(agent.services.set_maintenance({}, "a", patience, kept));
+    std::filesystem::remove(folder.path("id.maint"));
+    REQUIRE(agent.services.set_maintenance({}, "a", patience, kept));
+    CHECK(folder.drained_at_start({"--service=web:80"}) == Lines{"web:80 a"});
+}
+
+TEST_CASE("kept maintenance does not end while its file cannot be written", "[tools][services]") {
+    const StateFolder folder;
+    ServingAgent agent(folder.with_id_file({"--service=web:80"}));
+    REQUIRE(agent.services.set_maintenance({}, "", patience, kept));
+    std::filesystem::remove(folder.path("id.maint"));
+    std::filesystem::create_directory(folder.path("id.maint"));
+    CHECK_FALSE(agent.services.set_maintenance({}, {}, patience));
+    CHECK(agent.catalog.writes() == Lines{"web out"});
+    CHECK(agent.services.is_kept({}));
+}
+
+TEST_CASE("a damaged file of kept maintenance stops an agent with services", "[tools][services]") {
+    const StateFolder folder;
+    const std::string file = folder.write(
+        GENERATE(as<std::string>(), "", R"({"services": {"web": ")", "null", "[]", "{}",
+                 R"({"services": ["web"]})", R"({"services": {"web": true}})", std::string(8, '\0')),
+        "id.maint");
+    const test::Captured errors(STDERR_FILENO);
+    const auto outcome = parse_client(folder.with_id_file({"--service=web:80"}));
+    finish_errors(patience);
+    CHECK(std::holds_alternative<ExitCode>(outcome));
+    CHECK_THAT(errors.text(), Catch::Contains(file) && Catch::Contains("delete it"));
+    CHECK(std::holds_alternative<Options>(parse_client(folder.with_id_file({}))));
 }
 
 }  // namespace memberlist::agent::services_test
