@@ -193,7 +193,7 @@ def the_page_says_what_it_gets(browser, cluster):
 
 def take_images(browser, cluster, folder):
     """For the README and docs/agent.md."""
-    tables.register_services([cluster.nodes[f"cpp-{number}"].url() for number in (1, 2, 3)])
+    tables.register_services([cluster.control(f"cpp-{number}") for number in (1, 2, 3)])
     tables.says(browser, "caught up 12 entries")
     browser.wait_for("the charts have some points",
                      "document.querySelector('.plot path').getAttribute('d')?.split('L').length > 45")
@@ -209,7 +209,7 @@ def test_cluster(options, browser):
             print("*** NO go-peer: ALL NODES ARE C++ ***")
         for number in (1, 2, 3):
             cluster.start(f"go-{number}", "--meta", "role=db", is_go=True)
-            cluster.start(f"cpp-{number + 1}", "--meta", "role=web", "--http", "127.0.0.1:0")
+            cluster.start(f"cpp-{number + 1}", "--meta", "role=web", "--control", cluster.control(f"cpp-{number + 1}"))
         members_appear(browser, cluster)
         leads_with(browser, "All 7 members are alive", "alive")
         describes_the_agent(browser, options.bin / "memberlist-agent", "no label", "not encrypted")

@@ -10,7 +10,9 @@ PATH+=:/usr/sbin
 command -v haproxy >/dev/null || skip "no haproxy; scripts/bootstrap guide installs Debian's"
 isolate --net "$@" || skip "needs root and iproute2 for a network of its own"
 
-start ready "$program" --name ready --bind 127.0.0.1:0 --events json --http 127.0.0.1:8081
+"$program" keygen >"$dir/token"
+bearer=(-H "Authorization: Bearer $(<"$dir/token")")
+start ready "$program" --name ready --bind 127.0.0.1:0 --events json --http 127.0.0.1:8081 --http-token-file "$dir/token"
 start lonely "$program" --name lonely --bind 127.0.0.1:0 --events json --http 127.0.0.1:8082 --join 127.0.0.1:1
 
 # Without a method, HAProxy sends OPTIONS. None of these checks sends Host.
@@ -35,12 +37,15 @@ finds() {
     report "option httpchk ${checks[$1]}: $2 is $3" "$problem"
 }
 
-for name in "${!checks[@]}"; do finds "$name" ready UP,L7OK,200; done
+for name in get head options; do finds "$name" ready UP,L7OK,200; done
 for name in get head options; do finds "$name" lonely DOWN,L7STS,503; done
+# A check without a path asks for the status page, which needs the token if there is one.
+finds bare lonely UP,L7OK,200
+finds bare ready DOWN,L7STS,401
 
 url=http://127.0.0.1:8080
-expect_in_time "requests reach the agent that is ready" 0 '"name":"ready"' curl -sS "$url/v1/members"
+expect_in_time "requests reach the agent that is ready" 0 '"name":"ready"' curl -sS "${bearer[@]}" "$url/v1/members"
 expect_in_time "a client that waits before it sends its body is invited" 0 '100 Continue' \
-    curl -sSi -H 'Expect: 100-continue' --json '{"topic": "news", "text": "hello"}' "$url/v1/broadcast"
+    curl -sSi "${bearer[@]}" -H 'Expect: 100-continue' --json '{"topic": "news", "text": "hello"}' "$url/v1/broadcast"
 expect_in_time "unknown names are still refused" 0 'not a known name' curl -sS -H 'Host: evil.example' "$url/readyz"
 conclude
