@@ -14,8 +14,7 @@ struct KeyReport {
     std::size_t answers = 0;            ///< Members that answered.
     std::size_t failures = 0;           ///< Members that refused.
     std::vector<std::string> answered;  ///< Who answered; empty with RpcClient.
-    /// For each member, why it refused the request, that it has shortened its list of keys, or that
-    /// it has installed the key but does not save it.
+    /// For each member, why it refused the request, or that it has shortened its list of keys.
     std::map<std::string, std::string> messages;
     std::map<std::string, std::size_t> keys;  ///< By key, in base64: how many members have it.
     /// How many members encrypt with each key. Empty with RpcClient.

@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "base/key_note.hpp"
 #include "memberlist/text.hpp"
 #include "serf/collecting_query.hpp"
 #include "serf/core/codec.hpp"
@@ -19,7 +18,8 @@ std::string_view query_of(KeyStep step) {
     return queries.at(static_cast<std::size_t>(step));
 }
 
-void add_key_answer(const std::string& member, BytesView payload, KeyReport& report) {
+void add_key_answer(const std::string& member, BytesView payload, KeyAnswers& answers) {
+    KeyReport& report = answers.report;
     ++report.answers;
     report.answered.push_back(member);
     const bool is_response =
@@ -31,6 +31,7 @@ void add_key_answer(const std::string& member, BytesView payload, KeyReport& rep
         return;
     }
     if (!response->is_ok) ++report.failures;
+    if (response->is_unsaved) answers.unsaved.push_back(member);
     if (!response->is_ok || !response->message.empty()) report.messages[member] = response->message;
     for (const NilableBytes& key : response->keys.items) ++report.keys[std::string(as_text(key.bytes))];
     if (!response->primary_key.empty()) ++report.primary[std::string(response->primary_key)];
@@ -52,7 +53,6 @@ std::string describe_incomplete(KeyStep step, const KeyAnswers& answers) {
                        std::to_string(report.members) + " members reported success";
     std::map<std::string, std::vector<std::string>> by_reason;
     for (const auto& [member, reason] : report.messages) by_reason[reason].push_back(member);
-    by_reason.erase(std::string(unsaved_key_note));
     for (const auto& [reason, members] : by_reason) {
         text += "; refused by " + some_names(members);
         if (!reason.empty()) text += ": " + render_text(reason, error_bytes_shown, TextForm::printable);
@@ -93,7 +93,7 @@ Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key)
     if (auto ended = query->run(); !ended) return ended.error();
     KeyAnswers answers{.report = {}, .silent = {silent->begin(), silent->end()}};
     for (const auto& [member, payload] : query->take_replies().answers)
-        add_key_answer(member, payload, answers.report);
+        add_key_answer(member, payload, answers);
     answers.report.members = answers.report.answers + answers.silent.size();
     return answers;
 }

@@ -62,6 +62,13 @@ expect "the agent still has them" 0 "^a " "$program" serf members --rpc-auth hun
 expect "without a keyring file, it refuses to rotate" 1 "--keyring-file" "$program" keys rotate --control "$dir/a.sock"
 stop serf KILL
 
+mkdir "$dir/mounted" && echo "[\"$key\"]" >"$dir/mounted/keyring"
+# shellcheck disable=SC2016  # for the inner shell
+start serf unshare --mount sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "$dir/mounted" \
+    "$program" --serf --name a --keyring-file "$dir/mounted/keyring" --events json --control "$dir/a.sock"
+expect "it also refuses if that file is read-only" 1 "that it can write" "$program" keys rotate --control "$dir/a.sock"
+stop serf KILL
+
 "$1/memberlist-debug-recv" --bind 127.0.0.1:7948 --key "$key" >"$dir/recv.out" 2>&1 & pid[recv]=$!
 await recv '127.0.0.1:7948'
 hides_secrets recv

@@ -218,6 +218,7 @@ private:
         add_value("Result", response.is_ok, out);
         add_value("Message", response.message, out);
         add_value("KeyCount", response.keys.items.size(), out);
+        if (response.is_unsaved) add_value("Unsaved", true, out);
     }
 
     void describe(const serf::ConflictResponse& member, Content& out) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/key_note.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
 #include "serf/core/codec.hpp"
@@ -84,10 +83,12 @@ InternalQueries::Answer InternalQueries::change_keys(TimePoint now, const QueryM
     }
     log_change(now, query, refusal);
     if (refusal) return {key_response(false, *refusal)};
-    // Go differs: a node without a keyring file confirms in silence. Go's members only log the
-    // message of a success, while our agent stops a rotation to a key that nobody else knows.
+    // Go differs: a node without a keyring file confirms like any other. Our agent's rotation must
+    // know of such a node, because nobody could give it the new key after a restart.
     const bool is_unsaved = query.name == query_install_key && !context_.config.saves_keys;
-    return {key_response(true, is_unsaved ? unsaved_key_note : ""), true};
+    const KeyResponse response{
+        .is_ok = true, .message = {}, .keys = {}, .primary_key = {}, .is_unsaved = is_unsaved};
+    return {encode_message(MessageType::key_response, response), true};
 }
 
 // Go: internal_query.go handleInstallKey, handleUseKey and handleRemoveKey. Difference: any member

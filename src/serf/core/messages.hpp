@@ -144,6 +144,8 @@ struct KeyResponse {
     std::string_view message;
     ByteStrings keys;  ///< The member's keys, in base64.
     std::string_view primary_key;
+    /// Our extension, which Go skips: the member has installed the key, but loses it at a restart.
+    bool is_unsaved = false;
 };
 
 // The first byte of a query's filter.

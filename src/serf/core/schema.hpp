@@ -120,6 +120,7 @@ struct Schema<serf::KeyResponse> {
         Field{"Message", 1, &serf::KeyResponse::message},
         Field{"PrimaryKey", 3, &serf::KeyResponse::primary_key},
         Field{"Result", 0, &serf::KeyResponse::is_ok},
+        Field{"Unsaved", 4, &serf::KeyResponse::is_unsaved, Presence::unless_empty},
     };
 };
 

@@ -21,7 +21,8 @@ enum class KeyStep : std::uint8_t { install, use, remove, list };
 
 struct KeyAnswers {
     KeyReport report;
-    std::vector<std::string> silent;  // the members that have not answered, if known
+    std::vector<std::string> silent;        // the members that have not answered, if known
+    std::vector<std::string> unsaved = {};  // those that say that they do not save the installed key
 };
 
 // These succeed even if members refuse or stay silent. `key` is empty for a list.

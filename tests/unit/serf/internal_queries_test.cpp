@@ -38,6 +38,14 @@ TEST_CASE("an impossible change of keys is refused in Go's words") {
     CHECK(keyring->keys().size() == 1);
 }
 
+TEST_CASE("a node that does not save its keys adds one field to Go's confirmation of a new key") {
+    const auto keyring = Keyring::create(Bytes(16, 1)).value();
+    const Bytes installed = answer_to(query_install_key, key_request_of(16), keyring);
+    CHECK(as_text(installed).ends_with("\xa6Result\xc3\xa7Unsaved\xc3"));
+    CHECK(answer_to(query_use_key, key_request_of(16), keyring) == key_response(true, ""));
+    CHECK(as_text(key_response(true, "")).ends_with("\xa6Result\xc3"));
+}
+
 TEST_CASE("the vote on the name of an unknown member is nil") {
     CHECK(answer_to(query_conflict, as_bytes("nobody")) == Bytes{6, 0xc0});
 }

@@ -70,7 +70,7 @@ TEST_CASE_METHOD(Host, "a keyring file that everybody can read opens, and is clo
 }
 #endif
 
-TEST_CASE_METHOD(Host, "only a node that does not save a new key says so, and warns once of it") {
+TEST_CASE_METHOD(Host, "only a node that does not save a new key warns of it, and only once") {
     const bool saves = GENERATE(false, true);
     if (!saves) config.keyring_file.clear();
     config.node.log = [this](const LogRecord& line) {
@@ -79,7 +79,7 @@ TEST_CASE_METHOD(Host, "only a node that does not save a new key says so, and wa
     };
     Serf node = start();
     for (const Bytes& installed : {key(1), key(2), key(2)})
-        CHECK(node.install_key(installed).value().messages.empty() == saves);
+        CHECK(node.install_key(installed).value().messages.empty());
     CHECK(unsaved == (saves ? 0 : 1));
 }
 

@@ -29,7 +29,8 @@ struct CommandContext {
     std::optional<serf::Serf> serf = {};  ///< Set only with --serf.
     /// The path from --tags-file; empty without that option.
     std::string tags_file = {};
-    bool saves_keys = false;    ///< Whether changed keys go to a --keyring-file.
+    /// Returns whether the agent has a --keyring-file that it may write.
+    std::function<bool()> saves_keys = [] { return false; };
     bool is_in_consul = false;  ///< Whether the agent runs with --consul.
     /// The port for seeds that name none, if the node's transport has its own default.
     std::optional<std::uint16_t> seed_port = {};

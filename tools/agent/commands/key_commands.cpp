@@ -10,7 +10,6 @@
 #include "agent/options/consul_options.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/wiped.hpp"
-#include "base/key_note.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/rpc/key_answers.hpp"
@@ -28,9 +27,8 @@ using Keys = Wiped<std::vector<Bytes>>;
 using serf::KeyStep;
 
 // Returns each member's answer, even if the change is incomplete.
-template <class Node>
-Result<serf::KeyReport> report_of(Node& node, KeyStep step, BytesView key) {
-    auto answers = serf::ask_about_keys(node, step, key);
+Result<serf::KeyReport> report_of(serf::RpcClient& agent, KeyStep step, BytesView key) {
+    auto answers = serf::ask_about_keys(agent, step, key);
     if (!answers) return answers.error();
     return std::move(answers->report);
 }
@@ -105,31 +103,25 @@ void add_messages(const serf::KeyReport& report, Json& list) {
     }
 }
 
-// Returns the answer to a change of keys. Fails if the change has not reached all members, unless
-// the client accepts a partial result.
-Result<Json> reported(const CommandContext& node, const Result<serf::KeyReport>& report,
-                      const Json& arguments) {
-    if (!report) return report.error();
+// Takes `step` on all members, and returns the command's answer. Fails if the change has not reached
+// all of them, unless the client accepts a partial result.
+Result<Json> change_everywhere(CommandContext& node, KeyStep step, BytesView key, const Json& arguments) {
+    const auto answers = serf::ask_about_keys(serf_in(node), step, key);
+    if (!answers) return answers.error();
+    const serf::KeyReport& report = answers->report;
     const bool is_partial = arguments.value("partial", false);
     if (node.is_in_consul) complain(one_pool_warning);
-    if (!report->is_complete() && !is_partial) return incomplete(serf_in(node), *report);
-    Json list = complete_list(serf_in(node), *report);
+    if (!report.is_complete() && !is_partial) return incomplete(serf_in(node), report);
+    Json list = complete_list(serf_in(node), report);
     if (node.is_in_consul) list["warning"] = one_pool_warning;
-    std::map<std::string, std::string> refusals;
-    for (const auto& [member, message] : report->messages) {
-        if (message == unsaved_key_note) {
-            list["unsaved"].push_back(status::name_text(member));
-        } else {
-            refusals.emplace(member, message);
-        }
-    }
+    for (const std::string& member : answers->unsaved) list["unsaved"].push_back(status::name_text(member));
     if (!is_partial) return list;
     Json& confirmed = list["confirmed"] = Json::array();
-    for (const std::string& member : report->answered) {
-        if (!refusals.contains(member)) confirmed.push_back(status::name_text(member));
+    for (const std::string& member : report.answered) {
+        if (!report.messages.contains(member)) confirmed.push_back(status::name_text(member));
     }
     Json& refused = list["refused"] = Json::object();
-    for (const auto& [member, message] : refusals) refused[status::name_text(member)] = message;
+    for (const auto& [member, message] : report.messages) refused[status::name_text(member)] = message;
     return list;
 }
 
@@ -167,7 +159,7 @@ Result<Json> change_key(CommandContext& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto key = find_key(node, arguments.at("key").get_ref<const std::string&>());
     if (!key) return Error{Errc::unknown_key, "no key has this fingerprint; 'keys' lists them"};
-    if (node.serf) return reported(node, report_of(*node.serf, step, **key), arguments);
+    if (node.serf) return change_everywhere(node, step, **key, arguments);
     if (auto changed = (*node.keyring.*change)(**key); !changed) return changed.error();
     return listed(*node.keyring);
 }
@@ -193,11 +185,11 @@ Result<Json> install_key(CommandContext& node, const Json& arguments) {
     // The text may be the fingerprint of a key that only some members have.
     if (!parsed && node.serf) {
         if (const auto known = find_key(node, text))
-            return reported(node, report_of(*node.serf, KeyStep::install, **known), arguments);
+            return change_everywhere(node, KeyStep::install, **known, arguments);
     }
     if (!parsed) return parsed.error();
     const Wiped key(std::move(*parsed));
-    if (node.serf) return reported(node, report_of(*node.serf, KeyStep::install, *key), arguments);
+    if (node.serf) return change_everywhere(node, KeyStep::install, *key, arguments);
     if (auto added = node.keyring->add(*key); !added) return added.error();
     return listed(*node.keyring);
 }

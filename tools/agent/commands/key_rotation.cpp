@@ -37,8 +37,8 @@ Result<void> check_may_rotate(const CallAgent& call) {
     if (info->value(Json::json_pointer("/serf/encrypted"), "true") == "false") return not_encrypting();
     if (info->value(Json::json_pointer("/agent/saves_keys"), "true") == "false")
         return Error{Errc::invalid_argument,
-                     "this agent would lose the new key at its next restart; start all agents with "
-                     "--keyring-file, as a regular file, before you rotate the key"};
+                     "this agent would lose the new key at its next restart; give each agent a "
+                     "--keyring-file that it can write, before you rotate the key"};
     return {};
 }
 
@@ -49,11 +49,12 @@ Result<void> check_all_save(const Json& installed, const std::string& fingerprin
     for (const Json& name : installed.value("unsaved", Json::array()))
         members += ' ' + name.get<std::string>();
     if (members.empty()) return {};
-    return Error{Errc::remote_error,
-                 "the new key is not in use, because these members cannot save keys:" + members +
-                     ". Restart them with --keyring-file (in a program: keyring_file). Then run: keys rotate "
-                     "--resume " +
-                     fingerprint};
+    return Error{
+        Errc::remote_error,
+        "the rotation has stopped, because these members cannot save keys:" + members +
+            ". Restart them with a copy of this agent's --keyring-file, in place of any --keys-file. "
+            "Then run: keys rotate --resume " +
+            fingerprint};
 }
 
 }  // namespace
@@ -198,8 +199,9 @@ Result<void> rotate_keys(const CallAgent& call, const Json& arguments) {
     }
     return Error{
         Errc::timed_out,
-        "some members have not confirmed the change. Restart them, or run 'force-leave NAME' for those that "
-        "are gone for good. Then run: keys rotate --resume " +
+        "some members have not confirmed the change. Correct what they have reported, restart those that are "
+        "silent, or run 'force-leave NAME' for those that are gone for good. Then run: keys rotate "
+        "--resume " +
             rotation.fingerprint()};
 }
 

@@ -155,7 +155,7 @@ Json with_both_spellings(const std::map<std::string, Section>& sections) {
 // `saves_keys` is for `keys rotate`. The RPC leaves it out, because `serf info` prints every field.
 Result<Json> show_info(CommandContext& node, const Json&) {
     Json info = with_both_spellings(agent_info(node));
-    if (node.keyring != nullptr) info["agent"]["saves_keys"] = node.saves_keys ? "true" : "false";
+    if (node.keyring != nullptr) info["agent"]["saves_keys"] = node.saves_keys() ? "true" : "false";
     return info;
 }
 

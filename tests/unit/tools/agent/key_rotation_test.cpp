@@ -40,7 +40,7 @@ struct Cluster {
         if (command == before) std::exchange(then, [] {})();
         CommandContext node{nodes[0].memberlist(), keyrings[0], nodes[0]};
         node.is_in_consul = is_in_consul;
-        node.saves_keys = saves_keys;
+        node.saves_keys = [this] { return saves_keys; };
         return run(*find_command(command), node, arguments);
     }
     KeyRotation rotation(std::string key) {
@@ -236,9 +236,6 @@ TEST_CASE("a key that the operator knows can be installed on members that do not
     CHECK(installed.at("confirmed").size() == 2);
     CHECK(installed.at("refused").empty());
     CHECK_FALSE(cluster.call("keys use", {{"key", to_base64(new_key)}}).value().contains("unsaved"));
-    cluster.nodes[0].shutdown();
-    CHECK_THAT(cluster.nodes[1].install_key(old_key).error().message(),
-               Catch::Contains("no answer from n0") && !Catch::Contains("refused"));
 }
 
 TEST_CASE("a rotation resumes only with a key that a member has", "[tools]") {

@@ -31,7 +31,7 @@ struct PairWithKeys {
     // Asks a.
     Result<Json> call(const std::string& command, const Json& arguments = Json::object()) const {
         CommandContext node{a.memberlist(), ours, a};
-        node.saves_keys = true;
+        node.saves_keys = [] { return true; };
         return run(*find_command(command), node, arguments);
     }
 
