@@ -61,20 +61,22 @@ std::string describe_incomplete(KeyStep step, const KeyAnswers& answers) {
     return text;
 }
 
-}  // namespace
-
-std::string_view command_of(KeyStep step) { return query_of(step).substr(internal_prefix.size()); }
+enum class FailedMembers : std::uint8_t { left_out, forbid_changes };
 
 // Go only counts the answers, so that of a newcomer can hide a member that is silent.
-Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key) {
+Result<KeyAnswers> ask_members(const Serf& node, KeyStep step, BytesView key, FailedMembers rule) {
     RunningSerf& serf = RunningSerf::of(node);
     const auto silent = std::make_shared<std::set<std::string>>();
-    const auto note_members = [&serf, step, silent]() -> Result<void> {
+    const auto note_members = [&serf, step, rule, silent]() -> Result<void> {
         if (step != KeyStep::list && serf.misses_its_cluster())
             return Error{
                 Errc::not_ready,
                 "this node has reached none of its seeds or previous members, so a change of keys would "
                 "cut it off; join one of them first"};
+        if (step != KeyStep::list && rule == FailedMembers::forbid_changes) {
+            const auto missing = serf.look([](const Core& core) { return core.missing_members(); });
+            if (!missing.empty()) return refusal_for_failed(step, missing, Errc::no_response);
+        }
         for (Node member : serf.node().snapshot().copies()) silent->insert(std::move(member.name));
         return {};
     };
@@ -96,6 +98,25 @@ Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key)
         add_key_answer(member, payload, answers);
     answers.report.members = answers.report.answers + answers.silent.size();
     return answers;
+}
+
+}  // namespace
+
+std::string_view command_of(KeyStep step) { return query_of(step).substr(internal_prefix.size()); }
+
+Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key) {
+    return ask_members(node, step, key, FailedMembers::left_out);
+}
+
+Result<KeyReport> take_key_step(const Serf& node, KeyStep step, BytesView key) {
+    return outcome_of(step, ask_members(node, step, key, FailedMembers::forbid_changes), Errc::no_response);
+}
+
+Error refusal_for_failed(KeyStep step, const std::vector<std::string>& missing, Errc code) {
+    return {code, std::string(command_of(step)) +
+                      " was not sent, because it would miss failed members; repeat it once these are back "
+                      "or are removed: " +
+                      some_names(missing)};
 }
 
 Result<KeyReport> outcome_of(KeyStep step, Result<KeyAnswers> answers, Errc if_silent) {

@@ -269,6 +269,15 @@ void Core::perform(TimePoint now, const Task& task) {
                task);
 }
 
+std::vector<std::string> Core::missing_members() const {
+    std::vector<std::string> names;
+    for (const std::string_view name : context_.previous.names()) names.emplace_back(name);
+    for (const auto& [name, record] : context_.members.records()) {
+        if (record.member.status == MemberStatus::failed && !context_.is_self(name)) names.push_back(name);
+    }
+    return names;
+}
+
 Stats Core::stats() const {
     Stats stats = context_.counters;
     stats.members = context_.members.size();

@@ -125,6 +125,8 @@ public:
         return context_.contact != Contact::made &&
                (context_.config.has_seeds || context_.previous.has_living());
     }
+    // The members that have failed, and those of our snapshot that we have not heard of since.
+    std::vector<std::string> missing_members() const;
     std::size_t unsent_events() const { return outbox_.size(); }
     bool has_gossip() const { return !context_.broadcasts.empty() || (outbox_.size() > 0 && !is_seeking()); }
     const Context& context() const { return context_; }

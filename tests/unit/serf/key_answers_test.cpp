@@ -2,6 +2,7 @@
 #include "serf/rpc/key_answers.hpp"
 
 #include "unit/serf/serf_cluster.hpp"
+#include "unit/serf/snapshot_folder.hpp"
 
 namespace memberlist::serf::key_answers_test {
 
@@ -10,8 +11,9 @@ struct KeyedCluster {
         for (const char* name : {"a", "b", "c"}) add(name);
         network.run_for(10s);
     }
-    void add(const std::string& name) {
+    void add(const std::string& name, std::string snapshot = {}) {
         Config config = named(name);
+        config.snapshot = std::move(snapshot);
         config.node.secret_key = Bytes(16, 1);
         config.node.seeds = {"a"};
         nodes.push_back(create(network, config).serf);
@@ -51,6 +53,54 @@ TEST_CASE_METHOD(KeyedCluster, "the answer of a newcomer does not stand in for a
     REQUIRE(answers.report.answered == std::vector<std::string>{"a", "b", "d"});
     CHECK(answers.silent == std::vector<std::string>{"c"});
     CHECK_FALSE(answers.report.is_complete());
+}
+
+TEST_CASE_METHOD(KeyedCluster, "neither side of a partition changes its keys, until the partition is over") {
+    network.partition({"c"});
+    network.run_for(2min);
+    const Bytes key(16, 2);
+    for (const auto& [asker, failed] : {std::pair(0U, "c"), std::pair(2U, "a, b")}) {
+        Serf& node = nodes[asker];
+        for (const auto& step : {node.install_key(key), node.use_key(key), node.remove_key(key)}) {
+            REQUIRE_FALSE(step);
+            CHECK(step.error().code == Errc::no_response);
+            CHECK_THAT(step.error().detail, Catch::EndsWith(std::string("or are removed: ") + failed));
+        }
+        CHECK(node.list_keys().value().keys.size() == 1);
+    }
+    network.heal();
+    network.run_for(2min);
+    CHECK(nodes[2].install_key(key).value().members == 3);
+}
+
+TEST_CASE_METHOD(KeyedCluster, "members that have left or were removed do not hold up a change of keys") {
+    REQUIRE(nodes[1].leave());
+    nodes[2].shutdown();
+    network.run_for(2min);
+    REQUIRE_FALSE(nodes[0].install_key(Bytes(16, 2)));
+    REQUIRE(nodes[0].remove_failed_node("c"));
+    CHECK(nodes[0].install_key(Bytes(16, 2)).value().members == 1);
+}
+
+TEST_CASE_METHOD(KeyedCluster, "a missing member of the snapshot holds up a change of keys, too") {
+    const SnapshotFolder folder;
+    folder.write("alive: gone 10.9.9.9:7946\n");
+    add("d", folder.path());
+    const auto refused = nodes[3].install_key(Bytes(16, 2));
+    REQUIRE_FALSE(refused);
+    CHECK_THAT(refused.error().detail, Catch::EndsWith(": gone"));
+    REQUIRE(nodes[3].remove_failed_node("gone"));
+    CHECK(nodes[3].install_key(Bytes(16, 2)).value().members == 4);
+    nodes[3].shutdown();
+}
+
+TEST_CASE_METHOD(KeyedCluster, "the agent changes the keys of the living members, as Go's does") {
+    const std::size_t living = GENERATE(1U, 2U);
+    for (std::size_t i = living; i < nodes.size(); ++i) nodes[i].shutdown();
+    network.run_for(2min);
+    const KeyReport report = ask_about_keys(nodes[0], KeyStep::install, Bytes(16, 2)).value().report;
+    CHECK(report.is_complete());
+    CHECK(report.members == living);
 }
 
 TEST_CASE("the error of a change of keys names twenty members, and counts the rest") {

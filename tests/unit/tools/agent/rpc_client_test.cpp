@@ -325,6 +325,20 @@ TEST_CASE("a client of the RPC changes the cluster's key", "[tools][loopback]") 
     CHECK(client.list_keys()->keys == std::map<std::string, std::size_t>{{to_base64(new_key), 2}});
 }
 
+TEST_CASE("a client of the RPC changes no key while a member is listed as failed", "[tools][loopback]") {
+    testing::Network network;
+    const auto keyring = Keyring::create(Bytes(16, 1)).value();
+    const Agent agent({}, &network, keyring);
+    create_other(network, Keyring::create(Bytes(16, 1)).value()).shutdown();
+    network.run_for(std::chrono::minutes(1));
+    serf::RpcClient client = agent.client();
+    const auto refused = client.install_key(Bytes(16, 2));
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().detail.ends_with("or are removed: other"));
+    CHECK(keyring->keys().size() == 1);
+    CHECK(client.list_keys()->is_complete());
+}
+
 TEST_CASE("a change of keys through the RPC fails, and names who refused or was silent",
           "[tools][loopback]") {
     testing::Network network;
