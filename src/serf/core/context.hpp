@@ -81,6 +81,12 @@ struct Context {
         const MemberRecord* const ours = members.find(config.name);
         return ours != nullptr && is_gone(*ours);
     }
+    bool misses_its_seeds() const { return config.has_seeds && contact != Contact::made; }
+    // Whether we have no peers, but know of members that may be running out of our reach.
+    bool is_cut_off() const {
+        if (has_peers()) return false;
+        return misses_its_seeds() || members.count(MemberStatus::failed) > 0 || previous.has_living();
+    }
     void log(LogLevel level, std::string text) {
         if (level >= config.log_level) outputs.push_back(WriteLog{level, std::move(text)});
     }

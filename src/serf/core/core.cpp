@@ -128,6 +128,7 @@ void Core::relay(TimePoint now, BytesView message) {
 }
 
 void Core::on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) {
+    events_.unconfirmed().on_answer();
     const auto theirs = decode_coordinate(payload);
     MemberRecord* const record = context_.members.find(peer.name);
     if (!theirs || record == nullptr) return;
@@ -143,7 +144,7 @@ void Core::on_ping_complete(const Node& peer, Duration round_trip, BytesView pay
 // --- our user events -----------------------------------------------------------------------------
 
 Result<void> Core::send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce) {
-    if (auto added = outbox_.add(name, payload, coalesce); !added) return added;
+    if (auto added = outbox_.add(now, name, payload, coalesce); !added) return added;
     release_events(now);
     return {};
 }
@@ -254,6 +255,7 @@ void Core::perform(TimePoint now, const Task& task) {
                    [&](const Reap&) {
                        context_.limits.renew(now);
                        const bool is_done = membership_.reap(now);
+                       release_events(now);
                        context_.schedule.emplace(is_done ? now + context_.config.reap_interval : now, Reap{});
                    },
                    [&](const EndIntent& intent) { membership_.end_intent(intent.time); },
@@ -287,7 +289,7 @@ Stats Core::stats() const {
     stats.event_time = context_.event_clock.now();
     stats.query_time = context_.query_clock.now();
     stats.queued_intents = context_.broadcasts.intents();
-    stats.queued_events = context_.broadcasts.events() + outbox_.size();
+    stats.queued_events = context_.broadcasts.events() + outbox_.unsent();
     stats.queued_queries = context_.broadcasts.queries();
     stats.coordinate_resets = coordinates_.resets();
     return stats;
@@ -296,7 +298,7 @@ Stats Core::stats() const {
 void Core::measure_queues() {
     const Broadcasts& queues = context_.broadcasts;
     context_.sample("serf.queue.Intent", static_cast<double>(queues.intents()));
-    context_.sample("serf.queue.Event", static_cast<double>(queues.events() + outbox_.size()));
+    context_.sample("serf.queue.Event", static_cast<double>(queues.events() + outbox_.unsent()));
     context_.sample("serf.queue.Query", static_cast<double>(queues.queries()));
 }
 

@@ -68,8 +68,10 @@ public:
     Bytes metadata(std::size_t limit);
     Bytes state() const { return exchange_.encode(); }
     void merge_state(TimePoint now, BytesView state, OldEvents old_events) {
+        outbox_.before_merge(state);
         exchange_.merge(now, state, old_events);
         note_if_rejoined(now);
+        leave_.on_state_exchanged();
     }
     std::vector<Bytes> broadcasts(TimePoint now, std::size_t overhead, std::size_t limit) {
         release_events(now);
@@ -93,7 +95,9 @@ public:
     // Declares that `node` has left, and returns the Lamport time of that intent. The output
     // IntentSent follows with the same time.
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune) {
-        return membership_.force_leave(now, node, prune);
+        const LamportTime intent = membership_.force_leave(now, node, prune);
+        release_events(now);
+        return intent;
     }
     // See EventOutbox::add().
     Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
@@ -127,8 +131,12 @@ public:
     }
     // The members that have failed, and those of our snapshot that we have not heard of since.
     std::vector<std::string> missing_members() const;
-    std::size_t unsent_events() const { return outbox_.size(); }
-    bool has_gossip() const { return !context_.broadcasts.empty() || (outbox_.size() > 0 && !is_seeking()); }
+    std::size_t unsent_events() const { return outbox_.unsent(); }
+    // Whether our state may have user events that other members lack.
+    bool has_events_to_hand_over() const { return context_.broadcasts.events() + outbox_.unconfirmed() > 0; }
+    bool has_gossip() const {
+        return !context_.broadcasts.empty() || (outbox_.is_sending() && !is_seeking());
+    }
     const Context& context() const { return context_; }
     const Coordinates& coordinates() const { return coordinates_; }
     const Tags& tags() const { return tags_; }

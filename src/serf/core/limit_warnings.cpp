@@ -34,6 +34,8 @@ LimitText text_of_limit(Limit limit, const CoreConfig& config) {
             return {"cannot pass on a query of more than # bytes; raise udp_buffer_size (--udp-buffer-size)",
                     config.gossip_bytes_max};
         case Limit::gossip_queue: return {"a queue of gossip is full; dropped the message that was due last"};
+        case Limit::own_events:
+            return {"gave up a user event of this node that no other member has confirmed"};
         case Limit::answers:
             return {"did not answer a query: the limit is # answers per second", L::answers_per_second};
         case Limit::relays:

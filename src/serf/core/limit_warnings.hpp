@@ -20,6 +20,7 @@ enum class Limit : std::uint8_t {
     gossiped_event,
     gossiped_query,
     gossip_queue,
+    own_events,
     answers,
     relays,
     relays_per_answer,

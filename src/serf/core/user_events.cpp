@@ -13,12 +13,19 @@ bool UserEvents::receive(TimePoint now, const UserEventMessage& message, Lamport
         ++context_.counters.implausible_messages;
         return false;
     }
-    const std::size_t bytes = message.name.size() + message.payload.bytes.size();
-    if (bytes > CoreLimits::event_bytes) {
+    if (message.name.size() + message.payload.bytes.size() > CoreLimits::event_bytes) {
         context_.drop(Limit::event_bytes, message.name);
         return false;
     }
-    if (message.time < first_time) return false;
+    unconfirmed_.on_received(message);
+    if (message.time < first_time || !remember(message)) return false;
+    report(now, message);
+    return true;
+}
+
+// Returns whether the event is news.
+bool UserEvents::remember(const UserEventMessage& message) {
+    const std::size_t bytes = message.name.size() + message.payload.bytes.size();
     Past event{.hash = hash_(message.name) ^ std::rotl(hash_(as_text(message.payload.bytes)), 1),
                .name = std::string(message.name),
                .payload = to_bytes(message.payload.bytes),
@@ -27,13 +34,16 @@ bool UserEvents::receive(TimePoint now, const UserEventMessage& message, Lamport
         history_.add(context_.event_clock.now(), message.time, std::move(event), sizeof(Past) + bytes);
     if (!context_.is_news(novelty, message.name)) return false;
     last_time_ = std::max(last_time_, message.time);
+    return true;
+}
+
+void UserEvents::report(TimePoint now, const UserEventMessage& message) {
     context_.count_by_name("serf.events", message.name);
-    if (!is_for_us(now, message)) return true;
+    if (!is_for_us(now, message)) return;
     delivery_.add(now, UserEvent{.name = std::string(message.name),
                                  .payload = to_bytes(message.payload.bytes),
                                  .coalesce = message.coalesce,
                                  .time = message.time});
-    return true;
 }
 
 // Applies the filters of an event from `consul event` (Consul: user_event.go

@@ -9,6 +9,7 @@
 #include "serf/core/history.hpp"
 #include "serf/core/matcher.hpp"
 #include "serf/core/messages.hpp"
+#include "serf/core/unconfirmed_events.hpp"
 
 namespace memberlist::serf {
 
@@ -30,7 +31,7 @@ public:
     UserEvents(Context& context, EventDelivery& delivery, Matcher& matcher)
         : context_(context), delivery_(delivery), matcher_(matcher), hash_(context.config.hash_key) {}
 
-    // Handles a gossiped event, or one of ours. Returns whether to gossip it on to other members.
+    // Handles a gossiped event. Returns whether to gossip it on to other members.
     bool on_event(TimePoint now, const UserEventMessage& message) {
         return receive(now, message, cutoff_.for_gossip());
     }
@@ -38,7 +39,12 @@ public:
     void on_past_event(TimePoint now, const UserEventMessage& message) {
         receive(now, message, cutoff_.for_history());
     }
+    // An event of ours takes these two steps, perhaps at different times. The first adds it to our
+    // state, and keeps us from reporting the copies that come back.
+    void remember_ours(const UserEventMessage& message) { remember(message); }
+    void report(TimePoint now, const UserEventMessage& message);
 
+    UnconfirmedEvents& unconfirmed() { return unconfirmed_; }
     EventCutoff& cutoff() { return cutoff_; }
     void set_services(std::vector<LocalService> services) { services_ = std::move(services); }
     const History<Past>& history() const { return history_; }
@@ -50,6 +56,7 @@ public:
 
 private:
     bool receive(TimePoint now, const UserEventMessage& message, LamportTime first_time);
+    bool remember(const UserEventMessage& message);
     bool is_for_us(TimePoint now, const UserEventMessage& message);
 
     Context& context_;
@@ -60,6 +67,7 @@ private:
     const KeyedHash hash_;
     History<Past> history_;
     EventCutoff cutoff_;
+    UnconfirmedEvents unconfirmed_;
     LamportTime last_time_ = 0;
 };
 

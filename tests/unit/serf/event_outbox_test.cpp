@@ -55,9 +55,14 @@ TEST_CASE("the events that wait are reported to their sender once its last peer 
     Fixture f;
     f.join("a");
     for (int i = 0; i < 300; ++i) REQUIRE(f.core->send_event(f.now, std::to_string(i), {}, false));
-    CHECK(f.core->unsent_events() > 0);
+    const std::size_t unsent = f.core->unsent_events();
+    REQUIRE(unsent > 0);
+    f.told();
     f.lose("a");
-    CHECK(f.core->unsent_events() == 0);
+    const Names told = f.told();
+    CHECK(told.size() == 1 + unsent);
+    CHECK(told.back() == "user 299 ");
+    CHECK(f.core->unsent_events() == unsent);  // in case "a" returns
 }
 
 TEST_CASE("events are not coalesced unless the sender asks for it") {
