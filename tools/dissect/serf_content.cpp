@@ -36,7 +36,9 @@ bool has_field(std::string_view key) {
 // nothing, because the decoder accepts any map, as Go's does.
 template <class Message>
 Likeness likeness_to(BytesView body) {
-    constexpr std::size_t fields = std::tuple_size_v<decltype(msgpack::Schema<Message>::fields)>;
+    constexpr std::size_t fields = std::apply(
+        [](const auto&... field) { return (std::size_t{field.presence == msgpack::Presence::always} + ...); },
+        msgpack::Schema<Message>::fields);
     msgpack::Reader reader(body, serf_depth_max);
     const std::size_t keys = reader.read_map_head();
     std::size_t known = 0;
@@ -45,7 +47,7 @@ Likeness likeness_to(BytesView body) {
         reader.skip();
     }
     if (known == 0) return Likeness::none;
-    return known == keys && known == fields ? Likeness::exact : Likeness::partial;
+    return known == keys && known >= fields ? Likeness::exact : Likeness::partial;
 }
 
 void add_hidden(std::string name, Content& content) {

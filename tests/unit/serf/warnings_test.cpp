@@ -17,6 +17,7 @@ struct Logged {
         Config config = named(name);
         config.node.advertise = SocketAddress::parse(address(name)).value();
         config.node.secret_key = Bytes(16, 1);
+        config.save_keys = [](const auto&) { return Result<void>(); };
         config.node.log = [this, name](const LogRecord& record) {
             logs[name].push_back(std::string(log_level_name(record.level)) + ' ' + render(record));
         };

@@ -5,6 +5,7 @@
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/secret.hpp"
+#include "base/leave_error.hpp"
 #include "files/saved_text.hpp"
 
 namespace memberlist::agent {
@@ -168,7 +169,10 @@ void RpcSession::authorize(const Request& request) {
 }
 
 void RpcSession::leave(const Request& request) {
-    const auto left = agent_.node.serf->leave();
+    auto left = agent_.node.serf->leave();
+    // For Go's agent, and so for `serf leave`, only the leave counts. The log has the rest, as it
+    // has after a signal.
+    if (!left && is_of_announced_leave(left.error())) complain(std::exchange(left, {}).error().detail);
     // Use record() instead of answer(), which could block on a slow client and delay the agent's
     // exit.
     output_->record(rpc::message(request.id, left ? "" : left.error().message(), {}), true);

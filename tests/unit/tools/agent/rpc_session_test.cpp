@@ -13,12 +13,13 @@ namespace memberlist::agent {
 
 namespace {
 
-serf::Serf start_node() {
+serf::Serf start_node(std::vector<std::string> seeds = {}) {
     serf::Config config = serf::Config::local();
     config.node.name = "us";
     config.node.bind_host = "127.0.0.1";
     config.node.bind_port = 0;
     config.node.tcp_timeout = memberlist::test::patience;
+    config.node.seeds = std::move(seeds);
     config.tags = {{"role", "web"}};
     return serf::Serf::create(std::move(config)).value();
 }
@@ -64,6 +65,17 @@ struct Client {
 };
 
 }  // namespace
+
+TEST_CASE("a leave over the RPC succeeds as in Go, although an event has reached nobody",
+          "[tools][loopback]") {
+    Client client({}, start_node({"127.0.0.1:1"}));
+    client.shake_hands();
+    REQUIRE(client.serf.user_event("deploy", "v1"));
+    client.send("leave");
+    CHECK(client.error().empty());
+    CHECK(client.has_stopped);
+    CHECK(client.serf.leave().error().code == Errc::timed_out);
+}
 
 TEST_CASE("the RPC wants a handshake first, and only one", "[tools][loopback]") {
     Client early;

@@ -125,9 +125,9 @@ TEST_CASE("a template that lists every key with its zero value gives Serf's defa
         CHECK(options.config.compression == CompressionMethod::lzw);
         CHECK_FALSE(options.leaves_on_terminate);
         CHECK(options.leaves_on_interrupt);
-        const Words warning{"'encrypt_key' in " + folder.path("zeros.json") +
-                            " is empty, so this node does not encrypt"};
-        CHECK(options.sources.warnings == (words == Words{"agent"} ? Words() : warning));
+        CHECK(options.sources.warnings.empty());
+        CHECK(options.sources.empty_key ==
+              (words == Words{"agent"} ? "" : "'encrypt_key' in " + folder.path("zeros.json")));
     }
     CHECK(started({"--serf"}).serf.rpc.empty());
     CHECK(started({"--serf"}).leaves_on_terminate);
