@@ -70,7 +70,7 @@ TEST_CASE("a leave over the RPC succeeds as in Go, although an event has reached
           "[tools][loopback]") {
     Client client({}, start_node({"127.0.0.1:1"}));
     client.shake_hands();
-    REQUIRE(client.serf.user_event("deploy", "v1"));
+    REQUIRE(client.serf.user_event("deploy", as_bytes("v1")));
     client.send("leave");
     CHECK(client.error().empty());
     CHECK(client.has_stopped);
