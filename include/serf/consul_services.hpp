@@ -56,11 +56,11 @@ struct ConsulService {
 /// Which of the servers that gossip lists are asked if ConsulApi::address fails. They are dialed
 /// with its scheme and port. Any member can claim to be a server.
 enum class ConsulFailover : std::uint8_t {
-    /// Without a token, no server is asked in place of 127.0.0.1 or ::1, where the host's Consul
-    /// client may add a token of its own. Otherwise, a server needs a TLS certificate that is
-    /// verified for "server.DATACENTER.consul" or the configured host name if requests carry a
-    /// token or a password, if they use verified TLS, or if any server has the tag `use_tls`. In
-    /// all other cases, all listed servers are asked.
+    /// Without a token, no server is asked in place of 127.0.0.1, ::1 or the gossip address of a
+    /// Consul client, because a client may add a token of its own. Otherwise, a server needs a TLS
+    /// certificate that is verified for "server.DATACENTER.consul" or the configured host name if
+    /// requests carry a token or a password, if they use verified TLS, or if any server has the tag
+    /// `use_tls`. In all other cases, all listed servers are asked.
     verified,
     /// All listed servers are asked, even if that shows the token to a member that only poses as a
     /// server, or yields an empty list for lack of the token of the host's client.

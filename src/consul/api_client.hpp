@@ -28,6 +28,7 @@ private:
     Result<HttpAnswer> ask_each(const HttpRequest& request, WhyGiveUp why_give_up);
     Result<HttpAnswer> ask_at(const Destination& to, const HttpRequest& request, WhyGiveUp why_give_up);
     Result<HttpAnswer> exchange(const HttpRequest& request, WhyGiveUp why_give_up);
+    std::vector<serf::Member> others_at(std::span<const IpAddress> addresses) const;
     void list_servers();
     bool has_lost_a_server();
 

@@ -89,6 +89,17 @@ bool is_hosts_client(std::span<const IpAddress> addresses) {
     });
 }
 
+bool is_at_a_client(std::span<const IpAddress> addresses, std::span<const serf::Member> others) {
+    return std::ranges::any_of(addresses, [others](const IpAddress& ip) {
+        const auto has = [&](std::string_view role) {
+            return std::ranges::any_of(others, [&](const serf::Member& any) {
+                return any.address.ip == ip && tag_of(any.tags, "role") == role;
+            });
+        };
+        return has("node") && !has("consul");
+    });
+}
+
 FailoverPlan plan_failover(const FailoverRules& rules, std::span<const IpAddress> configured,
                            std::span<const serf::Member> servers) {
     const Trust trust = trust_in(rules, servers);

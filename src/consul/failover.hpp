@@ -28,13 +28,18 @@ struct FailoverRules {
     std::string tls_name = {};
     std::string datacenter = {};
     std::uint16_t port = 0;
-    bool asks_hosts_client = false;  ///< is_hosts_client() holds for the configured host.
+    bool asks_hosts_client = false;  ///< is_hosts_client() or is_at_a_client() holds.
 };
 
 // Whether a host with these addresses is taken for the Consul client on our own host: one of them
 // is 127.0.0.1 or ::1, or else 0.0.0.0 or ::, which the system dials as those. The rest of
 // 127.0.0.0/8 does not count, because that is where servers run that share one machine.
 bool is_hosts_client(std::span<const IpAddress> addresses);
+
+// Whether one of `addresses` is that of a Consul client, as when a container asks its host. `others`
+// are the members besides ourselves. An address that a server shares with a client counts as the
+// server's.
+bool is_at_a_client(std::span<const IpAddress> addresses, std::span<const serf::Member> others);
 
 struct Destination {
     SocketAddress address;

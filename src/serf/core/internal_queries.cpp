@@ -125,7 +125,7 @@ Result<void> InternalQueries::install_key(BytesView key) {
     if (added && !context_.config.saves_keys)
         context_.log(LogLevel::warn,
                      "The cluster's new key is not saved, and is lost when this node restarts; add it to the "
-                     "node's configuration before then, or use a keyring file");
+                     "node's configuration before then, or use keyring_file (--keyring-file)");
     return added;
 }
 

@@ -379,6 +379,17 @@ TEST_CASE("only the addresses that lead to localhost are taken for the host's cl
     for (const char* const ip : {"127.0.0.2", "10.0.0.2", "::2"}) CHECK_FALSE(is_client(ip));
 }
 
+TEST_CASE("an address at which gossip lists a client, but no server, is a client's") {
+    const auto at = [](std::uint8_t number, const char* role) {
+        serf::Member member = server(number);
+        member.tags["role"] = role;
+        return member;
+    };
+    const std::vector others{at(1, "node"), at(2, "node"), at(2, "consul"), at(3, "consul")};
+    CHECK(is_at_a_client(std::vector{host(3), host(1)}, others));
+    CHECK_FALSE(is_at_a_client(std::vector{host(2), host(3), host(4)}, others));
+}
+
 TEST_CASE("without a token, no server is asked in place of the host's client") {
     FailoverRules rules{.channel = GENERATE(Channel::plain, Channel::verified_tls),
                         .has_password = GENERATE(false, true),

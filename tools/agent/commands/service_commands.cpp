@@ -24,6 +24,11 @@ Result<Json> list_services(CommandContext& node, const Json&) {
     return Json{{"services", std::move(services)}};
 }
 
+// Leaves out the warning, which goes to standard error.
+std::vector<std::string> print_services(const Json& answer) {
+    return answer_lines({{"services", answer.at("services")}});
+}
+
 Result<Json> change_maintenance(CommandContext& node, const Json& arguments,
                                 const std::optional<std::string>& reason) {
     constexpr std::chrono::seconds consul_timeout{30};  // enough for an election or a failover
@@ -66,7 +71,8 @@ std::vector<Command> service_commands() {
               {"keep", Arg::flag,
                "Last across restarts, until 'maint disable'; the agent needs --node-id-file"}},
          .changes = true,
-         .run = enable_maintenance},
+         .run = enable_maintenance,
+         .print = print_services},
         {.name = "maint disable",
          .help = "End the maintenance, and wait until Consul knows",
          .arguments = {service},

@@ -265,7 +265,7 @@ OptionRows consul_options() {
         {"Consul", "--consul-failover", {"MODE", use_failover, "verified"},
          "Which servers from gossip to ask if CONSUL_HTTP_ADDR fails: verified, any or off. With verified, "
          "they need a verified certificate if there is a token or password, or if the datacenter uses TLS, "
-         "and none is asked in place of 127.0.0.1 or ::1 without a token. With any, a member that poses as "
+         "and none is asked in place of a Consul client without a token. With any, a member that poses as "
          "a server is believed, and can get the token", {.needs = "--consul"}},
     };
     // clang-format on
