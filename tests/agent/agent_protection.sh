@@ -4,6 +4,7 @@
 # An agent that has lost its secret does not start, and other users of its host find no key. Needs
 # root: the agents run in a network of their own.
 source "$(dirname "$0")/../support/shell_tests.sh"
+source "$(dirname "$0")/../support/certificates.sh"
 
 program=$1/memberlist-agent
 need_program "$program"
@@ -34,6 +35,8 @@ starts_with() {
 }
 echo "allow_plaintext = true" >"$dir/open.toml"
 starts_with "a key" "$program" --encrypt "$key"
+issue node IP:10.0.0.1
+starts_with "TLS" "$program" --transport dskit "${tls[@]}"
 starts_with "allowed sources" "$program" --allow-source 10.0.0.0/8
 starts_with "loopback" "$program" --bind 127.0.0.2
 starts_with "the interface lo" "$program" --iface lo

@@ -5,6 +5,7 @@
 #include "agent/page/page_files.hpp"
 #include "http_clients.hpp"
 #include "memberlist/encoding.hpp"
+#include "serf/consul.hpp"
 
 namespace memberlist::agent::http_access_test {
 
@@ -114,6 +115,12 @@ TEST_CASE("the page's events keep their names, but no trace of their payloads", 
     const Command& events = *find_command("events");
     const NextMessages next = events.follow(agent.node, {{"after", "0"}}).value();
     agent.feed.on_event(serf::Event(deploy), 1);
+
+    // Consul's envelope, with the fields ID and p.
+    const serf::UserEvent of_consul{.name = "consul:event:deploy",
+                                    .payload = to_bytes("\x82\xa2ID\xa1i\xa1p\xa7private")};
+    REQUIRE(serf::decode_consul_event(of_consul));
+    agent.feed.on_event(serf::Event(of_consul), 1);
 
     std::string text = next();
     text += next();
