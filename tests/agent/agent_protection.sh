@@ -61,6 +61,8 @@ hides_secrets() {
 }
 start serf "$program" agent -node=a -bind=127.0.0.1 "-encrypt=$key" --rpc-auth hunter2 --events json --control "$dir/a.sock"
 hides_secrets serf
+kill -HUP "${pid[serf]}"
+await serf "SIGHUP: there is nothing to read again" log
 expect "the agent still has them" 0 "^a " "$program" serf members --rpc-auth hunter2
 expect "without a keyring file, it refuses to rotate" 1 "--keyring-file" "$program" keys rotate --control "$dir/a.sock"
 stop serf KILL

@@ -71,7 +71,7 @@ expect "a filter that is none" 1 "not a regular expression" "${a[@]}" members --
 expect "a coordinate" 0 "^height: " "${a[@]}" coordinate a
 expect "the agent's status" 0 "^serf\.members: 3$" "${a[@]}" info
 kill -HUP "${pid[b]}"
-await b "SIGHUP: there is nothing to read again" log
+await b "SIGHUP: --keyring-file is not read again" log
 expect "SIGHUP does not end the agent" 0 "^serf\.members: 3$" "${b[@]}" info
 
 # Sets `problem`. Both answers must come before the query ends.
