@@ -36,9 +36,9 @@ struct FailoverRules {
 // 127.0.0.0/8 does not count, because that is where servers run that share one machine.
 bool is_hosts_client(std::span<const IpAddress> addresses);
 
-// Whether one of `addresses` is that of a Consul client, as when a container asks its host. `others`
-// are the members besides ourselves. An address that a server shares with a client counts as the
-// server's.
+// Whether one of `addresses` is that of a Consul client, as when a container asks its host.
+// `others` are the members besides ourselves. An address that a server shares with a client counts
+// as the server's.
 bool is_at_a_client(std::span<const IpAddress> addresses, std::span<const serf::Member> others);
 
 struct Destination {

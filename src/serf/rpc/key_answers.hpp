@@ -21,8 +21,9 @@ enum class KeyStep : std::uint8_t { install, use, remove, list };
 
 struct KeyAnswers {
     KeyReport report;
-    std::vector<std::string> silent;        // the members that have not answered, if known
-    std::vector<std::string> unsaved = {};  // those that say that they do not save the installed key
+    std::vector<std::string> silent;  // the members that have not answered, if known
+    // those that say that they do not save the installed key
+    std::vector<std::string> unsaved = {};
 };
 
 // These succeed even if members refuse or stay silent. As in Go, they leave out the members that
@@ -33,8 +34,8 @@ Result<KeyAnswers> ask_about_keys(RpcClient& agent, KeyStep step, BytesView key)
 // Carries out a call of Serf's public API.
 Result<KeyReport> take_key_step(const Serf& node, KeyStep step, BytesView key);
 
-// The error with which the public API refuses a change while the members `missing` have failed. They
-// would return with their old keys, and be locked out. Go changes the keys of the others, and
+// The error with which the public API refuses a change while the members `missing` have failed.
+// They would return with their old keys, and be locked out. Go changes the keys of the others, and
 // reports success (keymanager.go handleKeyRequest).
 Error refusal_for_failed(KeyStep step, const std::vector<std::string>& missing, Errc code);
 

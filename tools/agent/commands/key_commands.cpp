@@ -103,8 +103,8 @@ void add_messages(const serf::KeyReport& report, Json& list) {
     }
 }
 
-// Takes `step` on all members, and returns the command's answer. Fails if the change has not reached
-// all of them, unless the client accepts a partial result.
+// Takes `step` on all members, and returns the command's answer. Fails if the change has not
+// reached all of them, unless the client accepts a partial result.
 Result<Json> change_everywhere(CommandContext& node, KeyStep step, BytesView key, const Json& arguments) {
     const auto answers = serf::ask_about_keys(serf_in(node), step, key);
     if (!answers) return answers.error();
@@ -224,8 +224,9 @@ std::vector<std::string> notes_on_keys(const Json& answer) {
     return {};
 }
 
-// The shell creates the file of `keygen >FILE` with the umask, which usually lets everybody read it.
-// A file that others cannot use keeps its mode, because its group may have been chosen for an agent.
+// The shell creates the file of `keygen >FILE` with the umask, which usually lets everybody read
+// it. A file that others cannot use keeps its mode, because its group may have been chosen for an
+// agent.
 void keep_output_from_others() {
     struct stat file {};
     if (::fstat(STDOUT_FILENO, &file) != 0 || !S_ISREG(file.st_mode) || (file.st_mode & S_IRWXO) == 0) return;

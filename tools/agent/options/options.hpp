@@ -49,17 +49,17 @@ struct Options {
     std::optional<bool> relays;
     std::optional<Duration> send_every;
     std::optional<Duration> topics_every;
-    std::string meta_file;                ///< Source of `meta`; empty: `meta` comes from the command line.
-    MetaForm meta_form = MetaForm::text;  ///< How `meta_file` is read.
-    std::string keys_file;                ///< Source of the keyring; empty: the key comes from the command
-                                          ///< line.
-    std::string on_streams;               ///< Payload of messages on streams; empty: a text that names the
-                                          ///< sender.
-    std::string refuse_merge;             ///< Reason for refusing every join; empty: joins are accepted.
+    std::string meta_file;     ///< Source of `meta`; empty: `meta` comes from the command line.
+    std::string keys_file;     ///< Source of the keyring; empty: the key comes from the command
+                               ///< line.
+    std::string on_streams;    ///< Payload of messages on streams; empty: a text that names the
+                               ///< sender.
+    std::string refuse_merge;  ///< Reason for refusing every join; empty: joins are accepted.
     std::uint32_t broadcasts = 0;
     std::optional<Duration> stats_every;
     bool is_own_cluster = false;
     bool allows_plaintext = false;
+    MetaForm meta_form = MetaForm::text;  ///< How `meta_file` is read.
     bool leaves_on_terminate = true;
     bool leaves_on_interrupt = true;
     std::vector<std::string> tables;

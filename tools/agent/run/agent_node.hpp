@@ -48,7 +48,8 @@ public:
     AgentReadiness readiness;
     const std::shared_ptr<PeerObservations> peers = std::make_shared<PeerObservations>();
     PeerList peer_list;
-    std::optional<KeysFile> keys_file;  ///< Only with --keys-file, and only for the thread of SIGHUP.
+    /// Only with --keys-file, and only for the thread of SIGHUP.
+    std::optional<KeysFile> keys_file;
 
 private:
     // Whether a join has found that all seeds are this node itself, which is no failure. Logs that

@@ -220,7 +220,8 @@ TEST_CASE("an agent that does not save its keys refuses to rotate, and changes n
 
 TEST_CASE("a rotation names a member that does not save its keys, and stops before their use", "[tools]") {
     Cluster cluster(3, 1);
-    for (const std::string& key : {to_base64(new_key), fingerprint(new_key)}) {  // and with --resume
+    // and with --resume
+    for (const std::string& key : {to_base64(new_key), fingerprint(new_key)}) {
         CHECK_THAT(
             cluster.rotation(key).advance().error().message(),
             Catch::Contains("cannot save keys: n2.") && Catch::EndsWith("--resume " + fingerprint(new_key)));
