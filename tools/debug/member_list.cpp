@@ -7,6 +7,7 @@
 #include "memberlist/encoding.hpp"
 #include "memberlist/node.hpp"
 #include "memberlist/text.hpp"
+#include "text/json_output.hpp"
 #include "text/text_fields.hpp"
 #include "text/text_table.hpp"
 
@@ -123,7 +124,7 @@ std::vector<std::string> member_lines(const wire::PushPull& state) {
         fields["meta"] = render_text(meta, meta.size(), TextForm::utf8);
         if (fields["meta"] != meta) fields["meta_hex"] = to_hex(node.meta.bytes);
         if (const auto tags = tags_in(node.meta.bytes)) fields["tags"] = *tags;
-        lines.push_back(fields.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+        lines.push_back(json_text(fields));
     }
     return lines;
 }

@@ -6,6 +6,7 @@
 #include "dissect/tree_text.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::tools {
 
@@ -90,7 +91,7 @@ void PingReport::on_unreadable(const SocketAddress& from, const std::string& why
 }
 
 void PingReport::print(const std::string& text, const nlohmann::ordered_json& json) const {
-    print_line(as_json_ ? json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) : text);
+    print_line(as_json_ ? json_text(json) : text);
 }
 
 void PingReport::print_statistics() const {
@@ -107,7 +108,7 @@ void PingReport::print_statistics() const {
             const auto rtt = round_trips_.summary();
             json["rtt_ms"] = {{"min", rtt.min}, {"avg", rtt.mean}, {"max", rtt.max}, {"mdev", rtt.deviation}};
         }
-        return print_line(json.dump());
+        return print_line(json_text(json));
     }
     const std::string percent = sent_ == 0 ? "0" : std::to_string(100 * lost / sent_);
     print_line("");

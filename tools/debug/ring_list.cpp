@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "memberlist/text.hpp"
+#include "text/json_output.hpp"
 #include "text/text_fields.hpp"
 #include "text/text_table.hpp"
 
@@ -137,11 +138,11 @@ std::vector<std::string> ring_lines(const transports::Rings& found, std::int64_t
     std::vector<std::string> lines;
     for (const auto& [key, instances] : found.rings) {
         for (const auto& [id, instance] : instances)
-            lines.push_back(instance_fields(key, id, instance, now).dump());
+            lines.push_back(json_text(instance_fields(key, id, instance, now)));
     }
     for (const auto& [key, partitions] : found.partitions) {
         for (const auto& [id, partition] : partitions)
-            lines.push_back(partition_fields(key, id, partition).dump());
+            lines.push_back(json_text(partition_fields(key, id, partition)));
     }
     return lines;
 }

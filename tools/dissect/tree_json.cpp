@@ -3,6 +3,7 @@
 #include "dissect/tree_text.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::tools {
 
@@ -75,8 +76,6 @@ nlohmann::ordered_json to_json(const Layer& tree) {
     return json;
 }
 
-std::string to_line(const nlohmann::ordered_json& json) {
-    return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
-}
+std::string to_line(const nlohmann::ordered_json& json) { return json_text(json); }
 
 }  // namespace memberlist::tools

@@ -5,6 +5,7 @@
 #include <span>
 #include <sstream>
 
+#include "text/json_output.hpp"
 #include "text/text_fields.hpp"
 
 namespace memberlist::tools {
@@ -101,7 +102,7 @@ std::string report_json(const Observations& seen, const std::vector<Finding>& fi
                                         {"errors", count(findings, Severity::error)},
                                         {"warnings", count(findings, Severity::warning)},
                                         {"findings", std::move(list)}};
-    return report.dump();
+    return json_text(report);
 }
 
 }  // namespace memberlist::tools

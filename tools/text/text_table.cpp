@@ -1,43 +1,22 @@
 #include "text/text_table.hpp"
 
 #include <algorithm>
-#include <span>
 #include <string_view>
+
+#include "text/character.hpp"
 
 namespace memberlist::tools {
 
 namespace {
 
-struct Character {
-    char32_t code = 0;
-    std::size_t bytes = 1;
-
-    bool is_in(std::span<const std::pair<char32_t, char32_t>> ranges) const {
-        return std::ranges::any_of(
-            ranges, [&](const auto& range) { return code >= range.first && code <= range.second; });
-    }
-};
-
 // The non-ASCII characters that are shown as they are: letters and signs, but no blanks, no
 // invisible fillers, and no right-to-left scripts, which would reverse a row.
-constexpr std::pair<char32_t, char32_t> visible_ranges[] = {
-    {0xa1, 0xac},     {0xae, 0x34e},    {0x370, 0x58f},   {0x900, 0x10ff},
-    {0x1e00, 0x1fff}, {0x2010, 0x2027}, {0x20a0, 0x20bf}, {0x3001, 0x30ff},
-    {0x3400, 0x9fff}, {0xac00, 0xd7a3}, {0xff01, 0xff60}};
-constexpr std::pair<char32_t, char32_t> wide_ranges[] = {{0x3001, 0xff60}};
-constexpr std::pair<char32_t, char32_t> accent_ranges[] = {{0x300, 0x36f}};
-
-// Decodes the first character of `text`, which must not be empty. The code point is right only for
-// valid UTF-8.
-Character first_character(std::string_view text) {
-    const auto lead = static_cast<unsigned char>(text.front());
-    if (lead < 0xc0) return {lead, 1};
-    const std::size_t bytes = std::min<std::size_t>(text.size(), lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2);
-    char32_t code = lead & (0x7fU >> bytes);
-    for (const char next : text.substr(1, bytes - 1))
-        code = code << 6 | (static_cast<unsigned char>(next) & 0x3fU);
-    return {code, bytes};
-}
+constexpr CharacterRange visible_ranges[] = {{0xa1, 0xac},     {0xae, 0x34e},    {0x370, 0x58f},
+                                             {0x900, 0x10ff},  {0x1e00, 0x1fff}, {0x2010, 0x2027},
+                                             {0x20a0, 0x20bf}, {0x3001, 0x30ff}, {0x3400, 0x9fff},
+                                             {0xac00, 0xd7a3}, {0xff01, 0xff60}};
+constexpr CharacterRange wide_ranges[] = {{0x3001, 0xff60}};
+constexpr CharacterRange accent_ranges[] = {{0x300, 0x36f}};
 
 // Returns the width of `text` in columns of a terminal.
 std::size_t characters(std::string_view text) {

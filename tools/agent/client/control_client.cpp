@@ -12,6 +12,7 @@
 #include "files/standard_streams.hpp"
 #include "os/sockets.hpp"
 #include "probe/endpoints.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
@@ -80,7 +81,7 @@ Result<int> send_request(const AgentAddress& agent, const Command& command, cons
                          FunctionRef<bool(std::string_view)> on_part) {
     const char* const method = command.changes ? "POST" : "GET";
     const std::string target = command.path() + (command.changes ? "" : query_of(arguments));
-    const std::string body = command.changes ? json_text(arguments) : "";
+    const std::string body = command.changes ? tools::json_text(arguments) : "";
     if (agent.http.empty()) return ask_agent_at(agent.socket, method, target, body, on_part);
     const auto socket = connect_over_tcp(agent.http);
     if (!socket) return socket.error();

@@ -10,6 +10,7 @@
 #include "agent/commands/exact_answer.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/text.hpp"
+#include "text/json_output.hpp"
 #include "text/text_table.hpp"
 
 namespace memberlist::agent {
@@ -118,10 +119,6 @@ Result<Json> parse_answer(std::string_view text) {
     return Error{Errc::malformed_message, "the agent's answer has an unexpected form"};
 }
 
-std::string json_text(const Json& value) {
-    return value.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
 std::vector<std::string> answer_lines(const Json& answer) {
     std::vector<std::string> lines;
     const Json exact = with_exact_bytes(answer);
@@ -148,7 +145,7 @@ void print_warning(const std::string& text) { print_note(line_of("warning", text
 
 void print_answer(const Json& answer, PrintAnswer lines, PrintAnswer notes, bool as_json) {
     if (answer.contains("warning")) print_warning(answer.value("warning", ""));
-    if (as_json) return tools::print_line(json_text(answer));
+    if (as_json) return tools::print_line(tools::json_text(answer));
     for (const std::string& line : lines(answer)) tools::print_line(line);
     if (notes == nullptr) return;
     for (const std::string& line : notes(answer)) print_note(line);

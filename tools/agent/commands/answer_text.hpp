@@ -16,9 +16,6 @@ std::vector<std::string> answer_lines(const Json& answer);
 // Turns an answer into lines of text: answer_lines(), or a command's own function.
 using PrintAnswer = std::vector<std::string> (*)(const Json& answer);
 
-// The value as one line of JSON. Bytes that are not UTF-8, for example in tags, are replaced.
-std::string json_text(const Json& value);
-
 // Reads an answer, which any program may have sent. Error: `malformed_message`, unless it is a JSON
 // object with few levels; many could exhaust the stack.
 Result<Json> parse_answer(std::string_view text);

@@ -3,6 +3,7 @@
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_fields.hpp"
 #include "files/standard_streams.hpp"
+#include "text/json_output.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::agent {
@@ -82,7 +83,7 @@ bool print_serf_event(const serf::Event& event) {
         record.erase("id");  // A query's id is valid only on this RPC connection.
         // Serf's RPC does not say which node sent a query.
         if (std::holds_alternative<serf::Query>(event)) record.erase("node");
-        tools::print_line(json_text(record));
+        tools::print_line(tools::json_text(record));
     }
     return !tools::output_error();
 }

@@ -13,6 +13,7 @@
 #include "base/advice.hpp"
 #include "memberlist/version.hpp"
 #include "status/name_text.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
@@ -174,7 +175,7 @@ RpcAnswer serve_own_command(const RpcRequest& request) {
         return {"there is no command '" + name + "'", {{"Answer", ""}}};
     const auto answer =
         run(*command, request.node, Json::parse(rpc::text_of(request.body, "Arguments"), nullptr, false));
-    return {error_of(answer), {{"Answer", answer ? json_text(*answer) : ""}}};
+    return {error_of(answer), {{"Answer", answer ? tools::json_text(*answer) : ""}}};
 }
 
 }  // namespace

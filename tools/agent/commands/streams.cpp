@@ -6,6 +6,7 @@
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_lines.hpp"
 #include "agent/events/log_history.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
@@ -31,11 +32,11 @@ std::string without_payload(const std::string& line) {
     const Json event = Json::parse(line.substr(prefix.size()));
     if (!event.contains("payload")) return line;
     Json shown;
-    for (const char* const field : {"time", "event", "node", "name"}) {
+    for (const char* const field : {"time", "event", "node", "name", "name_bytes"}) {
         if (event.contains(field)) shown[field] = event.at(field);
     }
     shown["withheld"] = "payloads need the control socket or a token";
-    return std::string(prefix) + json_text(shown);
+    return std::string(prefix) + tools::json_text(shown);
 }
 
 // Reads the events for one client that follows the event feed: first the earlier events, then the

@@ -5,6 +5,7 @@
 #include "agent/commands/answer_text.hpp"
 #include "agent/events/event_feed.hpp"
 #include "agent/events/exact_bytes.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
@@ -15,7 +16,7 @@ void add_bytes(Json& object, const std::string& field, const std::string& bytes)
     add_base64_if_binary(field, bytes, object);
 }
 
-std::string table_event(const Json& data) { return "data: " + json_text(data) + "\n\n"; }
+std::string table_event(const Json& data) { return "data: " + tools::json_text(data) + "\n\n"; }
 
 }  // namespace
 

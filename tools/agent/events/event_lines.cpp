@@ -5,6 +5,7 @@
 
 #include "agent/events/exact_bytes.hpp"
 #include "text/iso_time.hpp"
+#include "text/json_output.hpp"
 #include "text/text_fields.hpp"
 
 namespace memberlist::agent {
@@ -81,7 +82,7 @@ std::string text_line(const std::string& time, const char* event, const Json& fi
 std::string json_line(const std::string& time, const char* event, const Json& fields) {
     const std::string start = "{\"time\":\"" + time + "\",\"event\":\"" + event + "\"";
     if (fields.empty()) return start + "}";  // `fields` may be null instead of an object
-    return start + "," + fields.dump(-1, ' ', false, Json::error_handler_t::replace).substr(1);
+    return start + "," + tools::json_text(fields).substr(1);
 }
 
 // A line for each seed, or address of a seed, that failed, then the result.

@@ -9,6 +9,7 @@
 #include "files/standard_streams.hpp"
 #include "status/name_text.hpp"
 #include "text/iso_time.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
@@ -42,7 +43,7 @@ std::string json_line(const LogRecord& record) {
         const auto text = field.value.whole_text();
         json["fields"][std::string(field.key)] = text ? status::name_text(*text) : field.value.to_string();
     }
-    return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+    return tools::json_text(json) + "\n";
 }
 
 // Never destroyed: other threads may still print while the process ends.

@@ -4,6 +4,7 @@
 #include "agent/events/event_fields.hpp"
 #include "status/json.hpp"
 #include "support/catch.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
@@ -11,7 +12,7 @@ namespace {
 
 // The last line that the client prints, after the answer has traveled as JSON.
 std::string last_printed_line(const Json& answer) {
-    return answer_lines(parse_answer(json_text(answer)).value()).back();
+    return answer_lines(parse_answer(tools::json_text(answer)).value()).back();
 }
 
 std::string printed_member(const std::string& name, const Bytes& meta) {
@@ -21,7 +22,7 @@ std::string printed_member(const std::string& name, const Bytes& meta) {
     return last_printed_line({{"members", Json::array({status::to_json(node)})}});
 }
 
-Json as_sent(const Json& fields) { return Json::parse(json_text(fields)); }
+Json as_sent(const Json& fields) { return Json::parse(tools::json_text(fields)); }
 
 }  // namespace
 
