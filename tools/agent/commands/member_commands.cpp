@@ -176,9 +176,13 @@ Json plain_details(const CommandContext& node) {
         add_hex_if_binary("meta", as_text(member.meta), fields);
         members.push_back(std::move(fields));
     };
-    for (const Node& member : node.list.snapshot().copies())
+    const Members listed = node.list.snapshot();
+    for (const Node& member : listed.copies())
         add(member, node.peers->round_trip(member.name), wall_time(node.list, member.state_changed));
-    for (const auto& [member, time] : node.peers->departures()) add(member, {}, tools::iso_time(time));
+    for (const auto& [member, time] : node.peers->departures()) {
+        // A member that returns is in the list before its event ends the departure.
+        if (!listed.find(member.name)) add(member, {}, tools::iso_time(time));
+    }
     return members;
 }
 
@@ -200,7 +204,7 @@ Json serf_details(const CommandContext& node) {
             const bool is_known = departure != departures.end();
             fields = {{"name", status::name_text(member.name)},
                       {"address", member.address.to_string()},
-                      {"state", ""},
+                      {"state", member_status_name(member.status)},
                       {"incarnation", nullptr},
                       {"round_trip_ms", nullptr},
                       {"changed", is_known ? Json(tools::iso_time(departure->second.time)) : Json()}};
@@ -222,6 +226,7 @@ Result<Json> show_details(CommandContext& node, const Json&) {
                 {"label", status::name_text(frame.label)},
                 {"encryption", has_key ? (is_enforced ? "on" : "partial") : "off"},
                 {"version", MEMBERLIST_VERSION},
+                {"time", tools::iso_time(system_clock::now())},
                 {"members", node.serf ? serf_details(node) : plain_details(node)}};
 }
 

@@ -143,7 +143,8 @@ constexpr Argument entry_ttl{
     "Erase the entry unless it is set again within this time, such as 15s; 1ms to 8760h (default: keep it)",
     Needs::agent, "DURATION"};
 constexpr Argument entry_filter{"filter", Arg::required,
-                                "Count the entries that have each of these words in the first 200 bytes of "
+                                "Count the entries with exactly this key, and those that have each of these "
+                                "words in the first 200 bytes of "
                                 "their member, key or value. The JSON answer lists the first 50"};
 constexpr Argument mark_existing{"mark", Arg::flag,
                                  "Once the table has caught up, mark the end of the existing entries with an "

@@ -1,12 +1,15 @@
 #include "agent/commands/table_overview.hpp"
 
+#include <re2/re2.h>
+
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <sstream>
 
 #include "agent/commands/command_table.hpp"
 #include "agent/events/exact_bytes.hpp"
 #include "agent/node/agent_tables.hpp"
-#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 
@@ -14,32 +17,46 @@ namespace {
 
 constexpr std::size_t overview_entries = 50;
 constexpr std::size_t overview_text_bytes = 200;
-// Limits a search's filter, because each of its words costs a pass over all entries.
-constexpr std::size_t search_bytes_max = 256;
+// The longest key, so that any key can be found.
+constexpr std::size_t search_bytes_max = 1024;
 
-// Returns the text of an entry that a search looks at: only the bytes that the overview shows, so
-// that a reader can see why the entry matches.
-std::string searched_text(const TableEntry& entry) {
-    std::string text;
-    for (const std::string* field : {&entry.member, &entry.key, &entry.value})
-        text.append(*field, 0, overview_text_bytes).push_back(' ');
-    return tools::in_lower_case(text);
-}
+// What a filter finds: the entries with exactly that key, and those that contain each of its words,
+// in upper or lower case. The status page filters members by their words in the same way.
+class EntrySearch {
+public:
+    explicit EntrySearch(std::string filter) : filter_(std::move(filter)) {
+        re2::RE2::Options options;
+        options.set_literal(true);
+        options.set_case_sensitive(false);
+        options.set_log_errors(false);
+        std::istringstream input(filter_);
+        // A word that is not UTF-8 gives an expression that matches nothing.
+        for (std::string word; input >> word;) words_.try_emplace(word, word, options);
+    }
 
-// Returns the entries that contain every word of `filter`. The status page filters members by the
-// same rule.
-std::vector<TableEntry> entries_matching(const TableSnapshot& snapshot, const std::string& filter) {
-    std::vector<std::string> words;
-    std::istringstream input(tools::in_lower_case(filter));
-    for (std::string word; input >> word;) words.push_back(word);
-    std::vector<TableEntry> entries = snapshot.entries();
-    std::erase_if(entries, [&](const TableEntry& entry) {
-        const std::string text = searched_text(entry);
-        return std::any_of(words.begin(), words.end(),
-                           [&](const std::string& word) { return text.find(word) == std::string::npos; });
-    });
-    return entries;
-}
+    // The entries with that key come first, because its words may occur in all others.
+    std::vector<TableEntry> find_in(const TableSnapshot& snapshot) const {
+        std::vector<TableEntry> entries = snapshot.entries();
+        const auto has_key = [&](const TableEntry& entry) { return entry.key == filter_; };
+        std::erase_if(entries, [&](const TableEntry& entry) { return !has_key(entry) && !has_words(entry); });
+        std::stable_partition(entries.begin(), entries.end(), has_key);
+        return entries;
+    }
+
+private:
+    // Looks only at the bytes that the overview shows, so that a reader can see why the entry
+    // matches.
+    bool has_words(const TableEntry& entry) const {
+        std::string text;
+        for (const std::string* field : {&entry.member, &entry.key, &entry.value})
+            text.append(*field, 0, overview_text_bytes).push_back(' ');
+        return std::ranges::all_of(
+            words_, [&](const auto& word) { return re2::RE2::PartialMatch(text, word.second); });
+    }
+
+    std::string filter_;
+    std::map<std::string, re2::RE2> words_;
+};
 
 // Adds the first 200 bytes of a key or value. A cut text gets no base64 field, because clients
 // would take that for the whole text; `table get` returns all of it.
@@ -48,7 +65,7 @@ void add_beginning(const std::string& field, const std::string& bytes, Json& obj
     if (bytes.size() <= overview_text_bytes) add_base64_if_binary(field, bytes, object);
 }
 
-Json overview_of(const std::string& name, const Table& table, const std::string& filter) {
+Json overview_of(const std::string& name, const Table& table, const std::optional<EntrySearch>& search) {
     // Read this before taking the snapshot, so that "caught up" is also true of the snapshot.
     const bool is_caught_up = table.is_caught_up();
     const TableSnapshot snapshot = table.snapshot();
@@ -58,12 +75,13 @@ Json overview_of(const std::string& name, const Table& table, const std::string&
                   {"omitted_members", snapshot.omitted_members().size()},
                   {"caught_up", is_caught_up},
                   {"first_entries", Json::array()}};
-    std::vector<TableEntry> entries = filter.empty() ? snapshot.entries_with_prefix({}, overview_entries)
-                                                     : entries_matching(snapshot, filter);
-    if (!filter.empty()) overview["matches"] = entries.size();
+    std::vector<TableEntry> entries =
+        search ? search->find_in(snapshot) : snapshot.entries_with_prefix({}, overview_entries);
+    if (search) overview["matches"] = entries.size();
     entries.resize(std::min(entries.size(), overview_entries));
     for (const TableEntry& entry : entries) {
         Json& fields = overview["first_entries"].emplace_back(Json{{"member", entry.member}});
+        add_base64_if_binary("member", entry.member, fields);
         add_beginning("key", entry.key, fields);
         add_beginning("value", entry.value, fields);
     }
@@ -80,13 +98,15 @@ Result<Json> describe_tables(CommandContext& node, const Json& arguments) {
         return Error{Errc::invalid_argument,
                      "argument 'filter' may have at most " + std::to_string(search_bytes_max) + " bytes"};
     AgentTables::Permit permit;
+    std::optional<EntrySearch> search;
     if (!filter.empty()) {
         auto admitted = node.tables->admit_search();
         if (!admitted) return admitted.error();
         permit = std::move(*admitted);
+        search.emplace(filter);
     }
     for (const auto& [name, table] : node.tables->all())
-        answer["tables"].push_back(overview_of(name, table, filter));
+        answer["tables"].push_back(overview_of(name, table, search));
     return answer;
 }
 

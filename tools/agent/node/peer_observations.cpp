@@ -40,7 +40,9 @@ void PeerObservations::on_ping_complete(const Node& peer, Duration round_trip, B
 void PeerObservations::on_removed(std::string_view name) {
     const std::lock_guard lock(mutex_);
     for (Departure& departure : departures_) {
-        if (departure.node.name == name) departure.node.state = NodeState::left;
+        if (departure.node.name != name) continue;
+        departure.node.state = NodeState::left;
+        departure.time = std::chrono::system_clock::now();
     }
 }
 

@@ -35,8 +35,8 @@ public:
 
     // How long the member took to answer our latest probe of it.
     std::optional<Duration> round_trip(std::string_view name) const;
-    // The nodes that failed or left within the last hour and have not come back, the latest last.
-    // At most 1,000.
+    // The nodes that failed or left within the last hour and have not come back, in the order in
+    // which they went. At most 1,000.
     std::vector<Departure> departures() const;
 
 private:

@@ -51,6 +51,16 @@ TEST_CASE("details has the members and those that failed", "[tools][loopback]") 
     CHECK(members[1].at("state") == "failed");
 }
 
+TEST_CASE("details lists a member once, even before the event of its return", "[tools][loopback]") {
+    AskedNode asked;
+    Node gone = asked.list.local_node();
+    gone.state = NodeState::dead;
+    asked.peers.on_event(NodeLeft{gone});
+    const Json members = asked.run("details").value().at("members");
+    REQUIRE(members.size() == 1);
+    CHECK(members[0].at("state") == "alive");
+}
+
 TEST_CASE("compare shows that two members list the same", "[tools][loopback]") {
     AskedNode asked;
     const auto other = Memberlist::create(config_of("b"));

@@ -44,7 +44,9 @@ TEST_CASE("a failed member that an operator removes has left", "[tools]") {
     peers.on_event(NodeLeft{node_called("b", NodeState::dead)});
     peers.on_removed("c");
     CHECK(peers.departures().front().node.state == NodeState::dead);
+    const auto before_removal = std::chrono::system_clock::now();
     peers.on_removed("b");
+    CHECK(peers.departures().front().time >= before_removal);
     CHECK(peers.departures().front().node.state == NodeState::left);
 }
 

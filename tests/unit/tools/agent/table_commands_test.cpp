@@ -178,9 +178,29 @@ TEST_CASE("table: the filter finds any entry, but only by the bytes that are sho
     CHECK(agent.search("shownh").at("matches") == 0);
     CHECK(agent.search("agent").at("matches") == 61);
     CHECK(agent.search("agent").at("first_entries").size() == 50);
-    CHECK_FALSE(agent.call("table search", {{"filter", std::string(257, 'x')}}));
+    CHECK_FALSE(agent.call("table search", {{"filter", std::string(1025, 'x')}}));
     CHECK_FALSE(agent.search("").contains("matches"));
     CHECK_FALSE(agent.call("table", {{"filter", "last"}}));
+}
+
+TEST_CASE("table: the filter takes its words as text, in any case of any script", "[tools]") {
+    TableAgent agent;
+    REQUIRE(agent.table().set("Москва", "\xff(a+b)"));
+    CHECK(agent.search("москва").at("matches") == 1);
+    CHECK(agent.search("МОСК (A+B").at("matches") == 1);
+    CHECK(agent.search("моск.а").at("matches") == 0);
+    CHECK(agent.search("\xfe").at("matches") == 0);
+}
+
+TEST_CASE("table: the filter finds a whole key, and lists it first", "[tools]") {
+    TableAgent agent;
+    for (int i = 0; i < 60; ++i) REQUIRE(agent.table().set(std::to_string(i), "v"));
+    for (const std::string& key : {std::string("agent"), std::string(220, 'k'), std::string(1024, 'l')}) {
+        REQUIRE(agent.table().set(key, std::to_string(key.size())));
+        CHECK(agent.search(key).at("first_entries").at(0).at("value") == std::to_string(key.size()));
+    }
+    CHECK(agent.search("agent").at("matches") == 63);
+    CHECK(agent.search(std::string(219, 'k')).at("matches") == 0);
 }
 
 TEST_CASE("table: only two clients search at a time, and others can still list the tables", "[tools]") {
