@@ -64,7 +64,7 @@ class Cluster:
 
     def details(self):
         return {"node": self.members[0]["name"], "label": "production", "encryption": "on", "version": "1.2.3",
-                "members": self.members}
+                "time": iso(0), "members": self.members}
 
     def stats(self):
         for name, rate in {"datagrams_received": 40, "datagrams_sent": 43, "alive_messages": 1}.items():

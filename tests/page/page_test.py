@@ -8,6 +8,9 @@ Tests:
   cluster   a real cluster of C++ and Go nodes; its images are those of the README
   serf      a real cluster of agents with --serf
   tables    real agents with 12 entries and with many; setting 50,000 takes two minutes
+  outages   an agent that stalls, and one that restarts
+  changes   members that fail, return, join and are removed while the page is in use; many tabs
+  texts     long, binary and invisible names, tags and metadata
   sizes     3, 300 and 5,000 members of a fake agent; images in both themes, and as on a phone
 """
 import argparse
@@ -22,7 +25,9 @@ import time
 import urllib.parse
 
 import fake_agent
+import model
 import tables
+import truth
 from browser import Browser, find_chromium
 from cluster import LIMIT, Cluster
 
@@ -180,8 +185,8 @@ def the_page_says_what_it_gets(browser, cluster):
     browser.open("about:blank")
     followers = follow_in_all_places(cluster.url)
     browser.open(cluster.url)
-    shows(browser, "without events, the page says how often it updates",
-          "document.querySelector('#connection').textContent === 'updated every 10 s'")
+    shows(browser, "the page says if it gets no events",
+          "document.querySelector('#connection').textContent === 'live, without events'")
     for follower in followers:
         follower.close()
     shows(browser, "it follows events as soon as it can",
@@ -248,6 +253,7 @@ def test_serf(options, browser):
         shows(browser, "the events say so, too", "/cpp-3 failed/.test(document.querySelector('#feed').innerText)")
         shows(browser, "they say who suspected it", "/cpp-3 is suspected by /.test(document.querySelector('#feed').innerText)")
         nothing_comes_from_elsewhere(browser, cluster)
+        assert not [url for url in browser.requests if "/v1/table" in url], "the page asks an agent with --serf for tables"
 
 
 def all_changes_can_be_reached(browser):
@@ -303,6 +309,7 @@ def test_sizes(options, browser):
         a_phone_shows_what_matters(browser)
         if size == 3:
             every_state_has_its_sentence(browser)
+            model.check(browser)
         if size > 8:
             all_changes_can_be_reached(browser)
         for width, height, theme in [(1280, 860, "light"), (1280, 860, "dark"), (390, 780, "light")]:
@@ -323,7 +330,12 @@ def test_tables(options, browser):
         tables.check(browser, cluster, options.entries, options.images)
 
 
-TESTS = {"cluster": test_cluster, "serf": test_serf, "sizes": test_sizes, "tables": test_tables}
+def with_clusters(check):
+    return lambda options, browser: check(browser, lambda *flags: Cluster(options.bin, random_network(), *flags))
+
+
+TESTS = {"cluster": test_cluster, "serf": test_serf, "sizes": test_sizes, "tables": test_tables,
+         "outages": with_clusters(truth.outages), "changes": with_clusters(truth.changes), "texts": with_clusters(truth.texts)}
 
 
 def main():

@@ -66,10 +66,21 @@ def any_entry_can_be_found(browser, control, size, images):
     says(browser, f"{size // 10:,} of {size:,} entries; the first 50 are shown")
     assert not browser.evaluate("document.querySelector('#tables details').open"), "a folded table has opened"
     assert not browser.errors, "\n".join(browser.errors)
-    search(browser, "x" * 300)
+    search(browser, "x" * 1100)
     says(browser, "not up to date")
     search(browser, "")
     says(browser, "2 caught up")
+
+
+def a_search_finds_what_is_meant(browser, control):
+    long_key = "k" * 220
+    fill(control, "accounts-2", [("Москва", "city"), (long_key, "long"), ("cpp", "exact"), *((f"a{number}", "v") for number in range(60))])
+    first_value = "[...document.querySelectorAll('#tables table[aria-label=accounts-2] td')][2]?.textContent"
+    for text, value in [("москва", "city"), (long_key, "long"), ("cpp", "exact")]:
+        search(browser, text)
+        browser.wait_for(f"the entry '{value}' comes first", f"{first_value} === '{value}'")
+    says(browser, "this exact key first")
+    search(browser, "")
 
 
 def readiness_is_shown(browser, cluster, holder, images):
@@ -105,5 +116,6 @@ def check(browser, cluster, size, images):
     fits_all_screens(browser, images, "12")
     browser.wait_for("12 entries are in view without scrolling", f"{VALUES_IN_VIEW} === 12")
     any_entry_can_be_found(browser, controls[1], size, images)
+    a_search_finds_what_is_meant(browser, controls[1])
     readiness_is_shown(browser, cluster, holder, images)
     the_token_is_the_password(browser, controls[2], guarded_url)

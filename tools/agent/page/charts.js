@@ -4,6 +4,7 @@ import {element, setText, svg} from "./elements.js";
 import {rate} from "./format.js";
 
 const pointsMax = 120;  // one per second
+const gapSeconds = 3;  // without counters
 const width = 150;
 const height = 32;
 
@@ -29,8 +30,9 @@ function pathOf(values, top) {
     const step = width / (pointsMax - 1);
     const left = width - step * (values.length - 1);
     return values.map((value, index) => {
+        if (value === null) return "";
         const x = (left + index * step).toFixed(1);
-        return `${index === 0 ? "M" : "L"}${x} ${(height - 1 - value / top * (height - 2)).toFixed(1)}`;
+        return `${(values[index - 1] ?? null) === null ? "M" : "L"}${x} ${(height - 1 - value / top * (height - 2)).toFixed(1)}`;
     }).join("");
 }
 
@@ -50,9 +52,9 @@ class Chart {
     }
 
     add(now, before, seconds) {
+        const gap = Array(seconds > gapSeconds ? Math.min(pointsMax, Math.round(seconds) - 1) : 0).fill(null);
         for (const line of this.lines) {
-            line.values.push(line.value(now, before, seconds));
-            if (line.values.length > pointsMax) line.values.shift();
+            line.values = [...line.values, ...gap, line.value(now, before, seconds)].slice(-pointsMax);
             setText(line.number, rate(line.values.at(-1)));
         }
         const top = Math.max(this.least, ...this.lines.flatMap(({values}) => values));

@@ -1,10 +1,17 @@
 // Talks to the agent: questions, and the stream of events.
 
-const retryMilliseconds = 5000;
+const retryMilliseconds = 1000;
+const refusedMilliseconds = 5000;
 const answerMilliseconds = 30_000;
 
 // The agent cannot be reached, or refuses. The message says why.
-export class Unanswered extends Error {}
+export class Unanswered extends Error {
+    // `status`: that of HTTP, or 0 if the agent has not answered.
+    constructor(message, status) {
+        super(message);
+        this.status = status;
+    }
+}
 
 /**
  * Leaves out the password that the page's own URL may have: fetch() refuses a URL with one, and the
@@ -19,25 +26,47 @@ export async function ask(path, parameters = {}) {
     const request = fetch(urlOf(`${path}${query && "?" + query}`), {signal: AbortSignal.timeout(answerMilliseconds)});
     const [status, answer] = await request.then(async response => [response.status, await response.json()])
         .catch(error => [0, {error: error.message}]);
-    if (status !== 200) throw new Unanswered(answer.error);
+    if (status !== 200) throw new Unanswered(answer.error, status);
     return answer;
 }
 
-// Calls `onEvent` for each event that the agent remembers and then for each new one, and `onState`
-// with whether new ones will come. The browser reconnects by itself, except after an answer that is no
-// stream, for example if too many clients follow events. `after`: the id of the last known event.
-export function follow(onEvent, onState, after = "0") {
-    const source = new EventSource(urlOf(`events?after=${after}`));
-    source.onopen = () => onState(true);
-    source.onmessage = message => {
-        after = message.lastEventId || after;
+// Calls `onEvent` for each event that the agent remembers and then for each new one. After a break, it
+// goes on with the event after the last one.
+export class EventStream {
+    isRefused = false;
+    #onEvent;
+    #source = null;
+    #after = "0";
+    #retryAt = 0;
+
+    constructor(onEvent) {
+        this.#onEvent = onEvent;
+    }
+
+    // Call this regularly, because it also opens a stream again that has broken.
+    follow(isWanted) {
+        if (!isWanted) return this.#close();
+        if (this.#source !== null || performance.now() < this.#retryAt) return;
+        this.#source = new EventSource(urlOf(`events?after=${this.#after}`));
+        this.#source.onopen = () => this.isRefused = false;
+        this.#source.onmessage = message => this.#take(message);
+        this.#source.onerror = () => {
+            // The browser closes the stream after an answer that is none, and otherwise would try again.
+            this.isRefused = this.#source.readyState === EventSource.CLOSED;
+            this.#retryAt = performance.now() + (this.isRefused ? refusedMilliseconds : retryMilliseconds);
+            this.#close();
+        };
+    }
+
+    #close() {
+        this.#source?.close();
+        this.#source = null;
+    }
+
+    #take(message) {
+        this.#after = message.lastEventId || this.#after;
         const event = JSON.parse(message.data);
         // The page has missed nothing of what happened before it was opened.
-        if (event.event !== "dropped" || after !== "0") onEvent(event);
-    };
-    source.onerror = () => {
-        onState(false);
-        if (source.readyState === EventSource.CLOSED)
-            setTimeout(() => follow(onEvent, onState, after), retryMilliseconds);
-    };
+        if (event.event !== "dropped" || this.#after !== "0") this.#onEvent(event);
+    }
 }

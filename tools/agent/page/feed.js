@@ -2,6 +2,7 @@
 
 import {element} from "./elements.js";
 import {timeOrDate} from "./format.js";
+import {label} from "./readable.js";
 
 const entriesMax = 200;
 
@@ -33,7 +34,7 @@ export class Feed {
         this.#waiting = [];
         this.#list.querySelector(".none")?.remove();
         this.#list.prepend(...latest.map(entry =>
-            feedItem(entry, element("b", {text: entry.name}), ` ${entry.text}`)));
+            feedItem(entry, element("b", {text: label(entry.name)}), ` ${entry.text}`)));
         while (this.#list.children.length > entriesMax) this.#list.lastElementChild.remove();
     }
 }

@@ -1,4 +1,6 @@
-// Numbers and times as text.
+// Numbers, times and members' data as text.
+
+import {fromHex, readable, readableBytes} from "./readable.js";
 
 const units = [["d", 86400], ["h", 3600], ["min", 60]];
 
@@ -37,13 +39,18 @@ export function rate(number) {
     return number < 10 && !Number.isInteger(number) ? number.toFixed(1) : count(Math.round(number));
 }
 
-// Bytes that are not UTF-8 would appear as other characters, so they are shown in hexadecimal.
 export function metadata(member) {
-    return member.meta_hex ? `hex:${member.meta_hex}` : member.meta ?? "";
+    return member.meta_hex ? readableBytes(fromHex(member.meta_hex)) : readable(member.meta ?? "");
+}
+
+// Pairs of name and value. If any tag is not UTF-8, only `tags_hex` has them all.
+export function tagsOf({tags = {}, tags_hex: hex}) {
+    if (!hex) return Object.entries(tags).map(tag => tag.map(readable));
+    return Object.keys(hex).sort().map(name => [name, hex[name]].map(part => readableBytes(fromHex(part))));
 }
 
 // A member's tags or metadata on one line.
 export function description(member) {
     if (!member.tags) return metadata(member);
-    return Object.entries(member.tags).map(([name, value]) => `${name}=${value}`).join("  ");
+    return tagsOf(member).map(([name, value]) => `${name}=${value}`).join("  ");
 }

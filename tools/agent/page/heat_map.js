@@ -4,6 +4,7 @@
 import {byNeighborhood, distance} from "./distances.js";
 import {element, setText} from "./elements.js";
 import {roundTrip} from "./format.js";
+import {label} from "./readable.js";
 
 const steps = 7;  // style.css has a color for each
 const cellMax = 24;  // pixels
@@ -19,7 +20,7 @@ function matrixOf(coordinates) {
         members.map((to, column) => row === column ? null : distance(from, to)));
     return {
         values, columnsFor: () => size, widthMax: edgeMax,
-        nameOf: cell => `${members[Math.floor(cell / size)].name} – ${members[cell % size].name}`,
+        nameOf: cell => `${label(members[Math.floor(cell / size)].name)} – ${label(members[cell % size].name)}`,
         note: size < coordinates.length ? `${size} of ${coordinates.length} members, neighbors side by side`
             : "Between all members, neighbors side by side",
     };
@@ -34,7 +35,7 @@ function rowOf(members) {
             const fitting = Math.sqrt(width * edgeMax / Math.max(1, known.length));
             return Math.floor(width / Math.max(2, Math.min(cellMax, Math.floor(fitting))));
         },
-        nameOf: cell => known[cell].name,
+        nameOf: cell => known[cell].label,
         note: known.length > 0 ? "From this agent to each member, the nearest first" : "No member has answered a probe yet",
     };
 }
@@ -46,6 +47,8 @@ export class HeatMap {
     #low = element("span");
     #high = element("span");
     #legend = element("p", {class: "legend muted"}, this.#low, ...this.#swatches, this.#high);
+    #members = [];
+    #coordinates = [];
     #map = rowOf([]);
     #cell = cellMax;
     #columns = 1;
@@ -60,10 +63,27 @@ export class HeatMap {
         new ResizeObserver(() => this.draw()).observe(place);
     }
 
-    // `coordinates` is null if the agent knows none.
-    update(members, coordinates) {
+    // A new agent knows only its own coordinate.
+    get hasMatrix() {
+        return this.#coordinates.length > 1;
+    }
+
+    showCoordinates(coordinates) {
+        this.#coordinates = coordinates;
+        this.#update();
+    }
+
+    // A matrix takes long to draw, so it changes only if one of its members has gone.
+    showMembers(members) {
+        this.#members = members;
+        const present = new Set(members.filter(({group}) => group === "alive" || group === "suspect").map(({name}) => name));
+        const remaining = this.#coordinates.filter(({name}) => present.has(name));
+        if (!this.hasMatrix || remaining.length < this.#coordinates.length) this.showCoordinates(remaining);
+    }
+
+    #update() {
         const name = this.#chosen === null ? null : this.#map.nameOf(this.#chosen);
-        this.#map = coordinates?.length > 1 ? matrixOf(coordinates) : rowOf(members);
+        this.#map = this.hasMatrix ? matrixOf(this.#coordinates) : rowOf(this.#members);
         const isSame = this.#chosen in this.#map.values && this.#map.nameOf(this.#chosen) === name;
         if (!isSame) this.#chosen = null;
         this.draw();

@@ -5,7 +5,7 @@ import {element, setText} from "./elements.js";
 import {age, roundTrip} from "./format.js";
 
 const columns = [
-    {key: "name", title: "Name", text: member => member.name},
+    {key: "name", title: "Name", text: member => member.label},
     {key: "state", title: "State", text: member => member.state},
     {key: "address", title: "Address", text: member => member.address},
     {key: "roundTrip", title: "Round trip", text: member => roundTrip(member.round_trip_ms)},
@@ -29,6 +29,7 @@ function makeRow(number) {
 }
 
 export class MembersTable {
+    #membership;
     #roster;
     #onOpen;
     #headings;
@@ -38,9 +39,11 @@ export class MembersTable {
     #rows = [];
     #rowHeight = 28;
     #active = 0;
+    #activeName = null;  // null until the user chooses a row
 
-    // `onOpen` is called with the member that was clicked, or chosen with Enter.
-    constructor(place, roster, onOpen) {
+    // `onOpen` is called with the name of the member that was clicked, or chosen with Enter.
+    constructor(place, membership, roster, onOpen) {
+        this.#membership = membership;
         this.#roster = roster;
         this.#onOpen = onOpen;
         this.#headings = columns.map(({key, title}) => {
@@ -54,6 +57,7 @@ export class MembersTable {
         place.append(this.grid);
         this.#view.addEventListener("scroll", () => this.#draw(), {passive: true});
         this.#view.addEventListener("click", event => this.#onClick(event));
+        this.grid.addEventListener("focus", () => this.#activeName ??= roster.shown[this.#active]?.name ?? null);
         this.grid.addEventListener("keydown", event => this.#onKey(event));
         new ResizeObserver(() => this.#resize()).observe(this.#view);
     }
@@ -65,16 +69,18 @@ export class MembersTable {
             const isSorted = columns[column].key === key;
             heading.setAttribute("aria-sort", !isSorted ? "none" : isDescending ? "descending" : "ascending");
         });
-        const hasTags = this.#roster.members.some(({tags}) => tags);
-        setText(this.#headings.at(-1).firstElementChild, hasTags ? "Tags" : "Metadata");
+        setText(this.#headings.at(-1).firstElementChild, this.#membership.isSerf ? "Tags" : "Metadata");
         const size = this.#roster.shown.length;
         this.grid.setAttribute("aria-rowcount", size + 1);
-        this.grid.style.setProperty("--members", this.#roster.members.length);
+        this.grid.style.setProperty("--members", this.#membership.members.length);
         this.#room.style.height = `${size * this.#rowHeight}px`;
-        this.#empty.hidden = size > 0 || this.#roster.members.length === 0;
-        this.#active = Math.max(0, Math.min(this.#active, size - 1));
+        this.#empty.hidden = size > 0 || this.#membership.members.length === 0;
+        // The selection belongs to a member, and stays in its place only if that one is not shown.
+        const selected = this.#roster.shown.findIndex(({name}) => name === this.#activeName);
+        this.#active = selected >= 0 ? selected : Math.max(0, Math.min(this.#active, size - 1));
         for (const row of this.#rows) row.index = -1;
         this.#draw();
+        if (selected >= 0) this.#nameActiveRow();
     }
 
     // Begins with the members that have changed last, and takes the focus.
@@ -82,6 +88,7 @@ export class MembersTable {
         this.#roster.sortBy("changed", false);
         this.#view.scrollTop = 0;
         this.#active = 0;
+        this.#activeName = null;
         this.update();
         this.grid.focus();
     }
@@ -108,7 +115,7 @@ export class MembersTable {
     #draw() {
         const {shown} = this.#roster;
         const first = Math.max(0, Math.floor(this.#view.scrollTop / this.#rowHeight) - rowsBeyondView);
-        const now = Date.now();
+        const {now} = this.#membership;
         for (let index = first; index < first + this.#rows.length; ++index) {
             const row = this.#rows[index % this.#rows.length];
             if (row.index === index) continue;
@@ -123,7 +130,7 @@ export class MembersTable {
         node.style.transform = `translateY(${index * this.#rowHeight}px)`;
         node.setAttribute("aria-rowindex", index + 2);
         node.dataset.group = member.group;
-        node.classList.toggle("own", member.name === this.#roster.ownName);
+        node.classList.toggle("own", member.name === this.#membership.ownName);
         node.classList.toggle("active", index === this.#active);
         columns.forEach(({text}, column) => setText(texts[column], text(member, now)));
     }
@@ -133,7 +140,7 @@ export class MembersTable {
         const row = this.#rows.find(candidate => candidate.node === node);
         if (row === undefined) return;
         this.#activate(row.index);
-        this.#onOpen(this.#roster.shown[row.index]);
+        this.#onOpen(this.#roster.shown[row.index].name);
     }
 
     #onKey(event) {
@@ -144,10 +151,11 @@ export class MembersTable {
             ArrowUp: this.#active - 1, ArrowDown: this.#active + 1, PageUp: this.#active - page,
             PageDown: this.#active + page, Home: 0, End: last,
         };
+        if (last < 0) return;
         if (event.key in targets) {
             this.#activate(Math.max(0, Math.min(targets[event.key], last)));
-        } else if (event.key === "Enter" && last >= 0) {
-            this.#onOpen(this.#roster.shown[this.#active]);
+        } else if (event.key === "Enter") {
+            this.#onOpen(this.#roster.shown[this.#active].name);
         } else {
             return;
         }
@@ -156,6 +164,7 @@ export class MembersTable {
 
     #activate(index) {
         this.#active = index;
+        this.#activeName = this.#roster.shown[index].name;
         const top = index * this.#rowHeight;
         const view = this.#view;
         if (top < view.scrollTop) view.scrollTop = top;
@@ -163,6 +172,10 @@ export class MembersTable {
         if (hidden > 0) view.scrollTop += hidden;
         this.#draw();
         for (const row of this.#rows) row.node.classList.toggle("active", row.index === index);
-        this.grid.setAttribute("aria-activedescendant", this.#rows[index % this.#rows.length].node.id);
+        this.#nameActiveRow();
+    }
+
+    #nameActiveRow() {
+        this.grid.setAttribute("aria-activedescendant", `row-${this.#active % this.#rows.length}`);
     }
 }

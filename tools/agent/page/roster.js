@@ -1,19 +1,8 @@
-// The members as the page knows them: which are shown, and in which order. No drawing here.
+// Which members the table shows, and in which order. No drawing here.
 
-import {description} from "./format.js";
 import {TextOrder} from "./text_order.js";
 
-export const groups = [
-    {name: "alive", states: ["alive"]},
-    {name: "suspect", states: ["suspect", "unreachable"]},
-    {name: "failed", states: ["failed"]},
-    {name: "left", states: ["left", "leaving"]},
-];
 const troubleFirst = ["failed", "suspect", "left", "alive"];
-
-export function groupOf(state) {
-    return groups.find(group => group.states.includes(state))?.name ?? "left";
-}
 
 // What members are sorted by, as numbers. Those without a number come last.
 const numbers = {
@@ -23,63 +12,51 @@ const numbers = {
     changed: member => member.changedAt && -member.changedAt,  // latest first
 };
 
+const searchedText = member => `${member.label} ${member.address} ${member.description}`.toLowerCase();
+
 export class Roster {
-    members = [];
     shown = [];
-    ownName = "";
+    #membership;
     #texts = {name: new TextOrder(), address: new TextOrder(), description: new TextOrder()};
     #words = [];
     #group = null;
     #key = "name";
     #isDescending = false;
 
-    // Takes over the members of an answer to `details`.
-    replace(members, ownName) {
-        this.ownName = ownName;
-        this.members = members;
-        for (const member of members) {
-            member.group = groupOf(member.state);
-            member.changedAt = member.changed ? Date.parse(member.changed) : null;
-            member.description = description(member);
-            member.searched = `${member.name} ${member.address} ${member.description}`.toLowerCase();
-        }
-        this.#choose();
+    constructor(membership) {
+        this.#membership = membership;
     }
 
     // Each word must occur in the name, the address, the metadata or the tags.
     filter(text) {
         this.#words = text.toLowerCase().split(/\s+/).filter(Boolean);
-        this.#choose();
+        this.update();
     }
 
     // Null shows all groups.
     showGroup(name) {
         this.#group = name;
-        this.#choose();
+        this.update();
     }
 
     // Sorts by this key, by default in the other direction if that is so already.
     sortBy(key, isDescending = key === this.#key && !this.#isDescending) {
         this.#isDescending = isDescending;
         this.#key = key;
-        this.#choose();
+        this.update();
     }
 
     get order() {
         return {key: this.#key, isDescending: this.#isDescending};
     }
 
-    countOf(group) {
-        return this.members.reduce((sum, member) => sum + (member.group === group), 0);
-    }
-
-    #choose() {
+    update() {
         const valueOf = numbers[this.#key] ?? this.#rankBy(this.#key);
         const rankOf = this.#rankBy("name");
         const sign = this.#isDescending ? -1 : 1;
-        this.shown = this.members
+        this.shown = this.#membership.members
             .filter(member => (this.#group === null || member.group === this.#group) &&
-                this.#words.every(word => member.searched.includes(word)))
+                this.#words.every(word => searchedText(member).includes(word)))
             .map(member => ({member, value: valueOf(member) ?? null, rank: rankOf(member)}))
             .sort((a, b) => (a.value === null) - (b.value === null) ||
                 sign * (a.value - b.value) || a.rank - b.rank)
@@ -88,7 +65,8 @@ export class Roster {
 
     #rankBy(key) {
         const order = this.#texts[key];
-        order.learn(this.members.map(member => member[key]));
-        return member => order.rankOf(member[key]);
+        const field = key === "name" ? "label" : key;
+        order.learn(this.#membership.members.map(member => member[field]));
+        return member => order.rankOf(member[field]);
     }
 }

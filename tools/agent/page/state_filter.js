@@ -2,16 +2,18 @@
 
 import {element, setText} from "./elements.js";
 import {count} from "./format.js";
-import {groups} from "./roster.js";
+import {groups} from "./membership.js";
 
 const all = {name: "all", states: []};
 
 export class StateFilter {
+    #membership;
     #roster;
     #onChoice;
     #buttons;
 
-    constructor(place, roster, onChoice) {
+    constructor(place, membership, roster, onChoice) {
+        this.#membership = membership;
         this.#roster = roster;
         this.#onChoice = onChoice;
         this.#buttons = [all, ...groups].map(group => {
@@ -34,7 +36,7 @@ export class StateFilter {
 
     update() {
         for (const {group, number} of this.#buttons) {
-            const size = group === all ? this.#roster.members.length : this.#roster.countOf(group.name);
+            const size = group === all ? this.#membership.members.length : this.#membership.countOf(group.name);
             setText(number, count(size));
         }
     }

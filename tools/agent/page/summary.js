@@ -1,13 +1,16 @@
 // The head of the page in words: the state of the cluster, and how this agent is set up.
 
-import {count} from "./format.js";
+import {age, clockTime, count} from "./format.js";
+import {label, readable} from "./readable.js";
+
+/** @typedef {import("./membership.js").Membership} Membership */
 
 /** @type {Record<string, string>} */
 const encryptionTexts = {on: "encrypted", partial: "encryption not enforced", off: "not encrypted"};
 
 /**
  * Members that have left do not count.
- * @param {(group: string) => number} countOf how many members are in a group of roster.js
+ * @param {(group: string) => number} countOf how many members are in a group of membership.js
  * @returns {{group: string, text: string}} the worst state, and a sentence such as "1 of 5 members failed"
  */
 export function clusterState(countOf) {
@@ -27,13 +30,37 @@ export function clusterState(countOf) {
 }
 
 /**
- * @param {{label: string, encryption: string, version: string}} details the answer to `details`
+ * Only a fresh list says anything about the present.
+ * @param {Membership} membership
+ * @param {string} state Of its freshness.
+ */
+export function headline(membership, state) {
+    if (state === "fresh") return clusterState(group => membership.countOf(group));
+    if (state === "waiting") return {group: "none", text: "Waiting for the list of members"};
+    const {failure} = membership.freshness;
+    return {group: "left", text: failure?.status ? `The agent refuses: ${readable(failure.message)}` : "The agent does not answer"};
+}
+
+/**
+ * Dates what the page shows. Empty while that is fresh, or while there is nothing.
+ * @param {Membership} membership
+ */
+export function staleNotice({isFresh, listedAt, now}) {
+    if (isFresh || listedAt === null) return "";
+    return `Not up to date: this is the state of ${clockTime(listedAt)}, ${age(now - listedAt)} ago.`;
+}
+
+/**
+ * @param {{node: string, label: string, encryption: string, version: string,
+ *     members: {name: string, address: string}[]}} details the answer to `details`
  * @returns {Record<string, string>} texts by the id of their element
  */
-export function agentFacts({label, encryption, version}) {
+export function agentFacts(details) {
     return {
-        label: label === "" ? "no label" : `label ${label}`,
-        encryption: encryptionTexts[encryption],
-        version: `version ${version}`,
+        "node-name": label(details.node),
+        "node-address": details.members.find(({name}) => name === details.node)?.address ?? "",
+        label: details.label === "" ? "no label" : `label ${label(details.label)}`,
+        encryption: encryptionTexts[details.encryption],
+        version: `version ${details.version}`,
     };
 }

@@ -4,6 +4,7 @@
 import {ask, Unanswered} from "./client.js";
 import {element, setText} from "./elements.js";
 import {count} from "./format.js";
+import {fromBase64, readable, readableBytes} from "./readable.js";
 
 /**
  * @typedef {object} Table
@@ -14,6 +15,9 @@ import {count} from "./format.js";
  * @property {number} omitted_members
  * @property {Record<string, string>[]} first_entries
  */
+
+const filterRule = "The filter finds this exact key first, and then entries with all its words, in any case, " +
+    "in the first 200 bytes of their member, key or value.";
 
 // `group` chooses the color, as it does for members.
 const caughtUp = {text: "caught up", group: "alive"};
@@ -37,13 +41,10 @@ function readinessOfAll(tables) {
     }).join(", ");
 }
 
-/**
- * Bytes that are not UTF-8 would appear as other characters, so they are shown in base64.
- * @type {(entry: Record<string, string>, field: string) => string}
- */
+/** @type {(entry: Record<string, string>, field: string) => string} */
 function exact(entry, field) {
     const encoded = entry[`${field}_base64`];
-    return encoded ? `base64:${encoded}` : entry[field];
+    return encoded ? readableBytes(fromBase64(encoded)) : readable(entry[field]);
 }
 
 /** @param {Table} table */
@@ -74,13 +75,13 @@ class TableSection {
         if (json === this.#shown) return;
         this.#shown = json;
         const {text, group} = readinessOf(table);
-        this.#heading.replaceChildren(element("b", {text: table.name}), " ",
+        this.#heading.replaceChildren(element("b", {text: readable(table.name)}), " ",
             element("span", {class: "readiness", "data-group": group, text}), " ",
             element("span", {class: "muted", text: notesOn(table)}));
         this.#rows.setAttribute("aria-label", table.name);
         this.#rows.hidden = table.first_entries.length === 0;
         this.#rows.replaceChildren(row("th", "Member", "Key", "Value"),
-            ...table.first_entries.map(entry => row("td", entry.member, exact(entry, "key"), exact(entry, "value"))));
+            ...table.first_entries.map(entry => row("td", ...["member", "key", "value"].map(field => exact(entry, field)))));
     }
 }
 
@@ -88,6 +89,7 @@ export class TablesPanel {
     #place;
     #state;
     #filter;
+    #rule = element("p", {class: "muted", text: filterRule, hidden: ""});
     /** @type {Map<string, TableSection>} */
     #sections = new Map();
 
@@ -100,12 +102,14 @@ export class TablesPanel {
         this.#place = place;
         this.#state = state;
         this.#filter = filter;
+        place.before(this.#rule);
     }
 
     async refresh() {
         const filter = this.#filter.value.trim();
         try {
             const {tables} = await (filter ? ask("table/search", {filter}) : ask("table"));
+            this.#rule.hidden = filter === "";
             this.#show(tables);
         } catch (error) {
             if (!(error instanceof Unanswered)) throw error;
