@@ -11,16 +11,17 @@ def states_after(browser, steps, times):
 
 
 def a_list_is_fresh_for_less_than_three_seconds(browser):
-    assert states_after(browser, "it.onAsked(0)", [0, 3000]) == ["waiting", "lost"]
-    assert states_after(browser, "it.onListed(10, 0); it.onAsked(1000)", [2000, 2800, 3600]) == ["fresh", "waiting", "lost"]
-    assert states_after(browser, "it.onListed(1e5, 0); it.onAsked(it.pause)", [6000, 9500]) == ["fresh", "lost"]
-    assert states_after(browser, "it.onListed(10, 0); it.onFailed({})", [1]) == ["lost"]
-    assert states_after(browser, "it.onFailed({}); it.onListed(10, 0)", [1]) == ["fresh"]
+    assert states_after(browser, "it.onAsked(0)", [0, 6000]) == ["waiting", "lost"]
+    assert states_after(browser, "it.onAsked(0); it.onListed(10); it.onAsked(1000)", [2000, 2800, 7000]) == ["fresh", "waiting", "lost"]
+    assert states_after(browser, "it.onAsked(0); it.onListed(1e5); it.onAsked(it.pause)", [6000, 9500]) == ["fresh", "lost"]
+    assert states_after(browser, "it.onAsked(0); it.onListed(10); it.onFailed({})", [1]) == ["lost"]
+    assert states_after(browser, "it.onFailed({}); it.onAsked(0); it.onListed(10)", [1]) == ["fresh"]
+    assert states_after(browser, "it.onAsked(0); it.onHeard(4000); it.onListed(10)", [4001]) == ["waiting"], "an answer that came late"
 
 
 def only_silence_blames_the_agent(browser):
-    assert states_after(browser, "it.onListed(10, 0); it.onAsked(60000)", [60001]) == ["waiting"], "a page that was hidden"
-    assert states_after(browser, "it.onAsked(0); it.onHeard(2000)", [4000]) == ["waiting"], "a slow list"
+    assert states_after(browser, "it.onAsked(0); it.onListed(10); it.onAsked(60000)", [60001]) == ["waiting"], "a page that was hidden"
+    assert states_after(browser, "it.onAsked(0); it.onHeard(4000)", [8000]) == ["waiting"], "a slow list"
     assert states_after(browser, "it.onAsked(0); it.onHeard(9000)", [9001]) == ["lost"], "the end of a stall"
 
 

@@ -61,6 +61,7 @@ def a_stall_shows_and_delays_nothing_later(browser, cluster):
     browser.call("Page.addScriptToEvaluateOnNewDocument", source=RECORD_PAUSES)
     open_page(browser, cluster)
     agent = cluster.nodes["cpp-1"].process
+    browser.evaluate("(now => Date.now = () => now() - 600000)(Date.now), null")  # Somebody sets the clock.
     agent.send_signal(signal.SIGSTOP)
     shows(browser, "a stalled agent is not live", f"{CONNECTION} === 'offline' && {IS_DIMMED} && {IS_DATED}")
     # Its event hurries the list after the stall.
@@ -147,6 +148,23 @@ def hidden_tabs_give_way(browser, cluster):
         browser.call("Target.closeTarget", targetId=tab)
 
 
+def visible_windows_leave_connections_free(browser, cluster):
+    """A lack of connections would keep the last of these from loading."""
+    first = browser.session
+    windows = []
+    for _ in range(7):
+        browser.session = None
+        windows.append(browser.call("Target.createTarget", url="about:blank", newWindow=True)["targetId"])
+        browser.session = browser.call("Target.attachToTarget", targetId=windows[-1], flatten=True)["sessionId"]
+        browser.open(cluster.url)
+        browser.wait_for("a further window has its events", "!document.hidden && /joined/.test(document.querySelector('#feed').innerText)")
+    browser.session = first
+    shows(browser, "of eight windows, the first gives up its stream", f"{CONNECTION} === 'live, without events'")
+    for window in windows:
+        browser.call("Target.closeTarget", targetId=window)
+    shows(browser, "it takes it again when there is room", f"{CONNECTION} === 'live'")
+
+
 def a_lane_ends_as_the_list(browser, cluster):
     member = cluster.start("cpp-2")
     open_page(browser, cluster)
@@ -165,6 +183,7 @@ def changes(browser, make_cluster):
         the_selection_stays_with_its_member(browser, cluster)
         a_detail_follows_its_member(browser, cluster)
         hidden_tabs_give_way(browser, cluster)
+        visible_windows_leave_connections_free(browser, cluster)
     with make_cluster("--serf") as cluster:
         a_lane_ends_as_the_list(browser, cluster)
 

@@ -51,8 +51,8 @@ function connectionText(state) {
 
 // Shows what changes with the mere passing of time.
 function showFreshness() {
-    const state = membership.freshness.state(Date.now());
-    const {group, text} = headline(membership, state);
+    const {state} = membership;
+    const {group, text} = headline(membership);
     const own = label(membership.ownName) || "memberlist";
     document.title = document.hidden ? own : `${text} – ${own}`;
     document.body.dataset.freshness = place("connection").dataset.state = state;
@@ -61,9 +61,7 @@ function showFreshness() {
     setText(place("connection"), connectionText(state));
     setText(place("stale"), staleNotice(membership));
     details.update();
-    // A browser opens only six connections to a host, for all its tabs together. So the stream gives
-    // way when the page is hidden, or when the list does not get through.
-    events.follow(state === "fresh" && !document.hidden);
+    events.follow(!document.hidden && membership.listedAt !== null && state !== "lost");
     if (state !== "fresh" && !document.hidden) timeline.draw();
 }
 
@@ -85,13 +83,13 @@ function showLatestChanges() {
     table.showLatestChanges();
 }
 
-// Repeats `task` while the page is shown, with a pause of `milliseconds()`. Calling the function that
-// it returns runs the task earlier, but never twice at a time, and only after a short rest.
+// Repeats `task` every `milliseconds()` while the page is shown. Calling the function that it returns
+// runs the task earlier, but never twice at a time, and only after a short rest.
 function repeat(task, milliseconds) {
     let timer = 0;
     let isRunning = false;
     let isWanted = false;
-    let rest = 0;
+    let restEnd = 0;
     const run = async () => {
         isRunning = true;
         isWanted = false;
@@ -99,16 +97,19 @@ function repeat(task, milliseconds) {
         await (document.hidden ? Promise.resolve() : task()).catch(error => {
             if (!(error instanceof Unanswered)) reportError(error);
         });
-        rest = Math.min(restMax, 5 * (performance.now() - begin));
+        const took = performance.now() - begin;
+        const pause = Math.max(0, milliseconds() - took);
+        const rest = Math.min(pause, restMax, 5 * took);
+        restEnd = performance.now() + rest;
         isRunning = false;
-        timer = setTimeout(run, isWanted ? rest : milliseconds());
+        timer = setTimeout(run, isWanted ? rest : pause);
     };
     const hurry = () => {
         if (isWanted) return;
         isWanted = true;
         if (isRunning) return;
         clearTimeout(timer);
-        timer = setTimeout(run, rest);
+        timer = setTimeout(run, Math.max(0, restEnd - performance.now()));
     };
     document.addEventListener("visibilitychange", hurry);
     run();
@@ -117,7 +118,8 @@ function repeat(task, milliseconds) {
 
 // An agent has either tables or coordinates, and only its list tells which.
 const refreshTables = repeat(async () => {
-    if (membership.listedAt !== null && !membership.isSerf) await tables.refresh();
+    if (membership.isSerf) tables.show([]);
+    else if (membership.listedAt !== null) await tables.refresh();
 }, () => tablesMilliseconds);
 
 const refreshCoordinates = repeat(async () => {
@@ -141,7 +143,7 @@ const refreshMembers = repeat(async () => {
 
 repeat(async () => {
     charts.add(await ask("stats"));
-    membership.freshness.onHeard(Date.now());
+    membership.freshness.onHeard(performance.now());
 }, () => statsMilliseconds);
 
 setInterval(showFreshness, freshnessMilliseconds);

@@ -2,6 +2,7 @@
 
 const retryMilliseconds = 1000;
 const refusedMilliseconds = 5000;
+const streamsMax = 4;  // of all pages of one browser
 const answerMilliseconds = 30_000;
 
 // The agent cannot be reached, or refuses. The message says why.
@@ -32,30 +33,42 @@ export async function ask(path, parameters = {}) {
 
 // Calls `onEvent` for each event that the agent remembers and then for each new one. After a break, it
 // goes on with the event after the last one.
+//
+// A browser opens only six connections to a host, for all its pages together, and each stream holds
+// one. So the pages tell each other when they open a stream, and the oldest streams give way for a while.
 export class EventStream {
     isRefused = false;
     #onEvent;
     #source = null;
     #after = "0";
     #retryAt = 0;
+    #pages = new BroadcastChannel("streams");
+    #newerStreams = 0;
 
     constructor(onEvent) {
         this.#onEvent = onEvent;
+        this.#pages.onmessage = () => {
+            if (this.#source !== null && ++this.#newerStreams >= streamsMax) this.#break(true);
+        };
     }
 
     // Call this regularly, because it also opens a stream again that has broken.
     follow(isWanted) {
         if (!isWanted) return this.#close();
         if (this.#source !== null || performance.now() < this.#retryAt) return;
+        this.#pages.postMessage("opened");
+        this.#newerStreams = 0;
         this.#source = new EventSource(urlOf(`events?after=${this.#after}`));
         this.#source.onopen = () => this.isRefused = false;
         this.#source.onmessage = message => this.#take(message);
-        this.#source.onerror = () => {
-            // The browser closes the stream after an answer that is none, and otherwise would try again.
-            this.isRefused = this.#source.readyState === EventSource.CLOSED;
-            this.#retryAt = performance.now() + (this.isRefused ? refusedMilliseconds : retryMilliseconds);
-            this.#close();
-        };
+        // The browser closes the stream after an answer that is none, and otherwise would try again.
+        this.#source.onerror = () => this.#break(this.#source.readyState === EventSource.CLOSED);
+    }
+
+    #break(isRefused) {
+        this.isRefused = isRefused;
+        this.#retryAt = performance.now() + (isRefused ? refusedMilliseconds : retryMilliseconds);
+        this.#close();
     }
 
     #close() {

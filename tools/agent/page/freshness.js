@@ -1,16 +1,18 @@
-// Whether the latest list of members may be shown as the present. Times are those of the browser.
+// Whether the latest list of members may be shown as the present. Times are those of performance.now(),
+// which no change of the clock moves.
 
 const pauseMin = 1000;
 const pauseMax = 4000;
 const pausePerMember = 2;  // milliseconds; a long list costs the agent and the network more
-const lateness = 750;  // that an answer may have, besides taking as long as a pause
-const silenceMax = 2500;
+const lateness = 750;  // that a list may have, besides the age of two pauses
+const silenceMax = 5000;
 
 export class Freshness {
     /** @type {{status: number, message: string} | null} Why the latest request has failed. */
     failure = null;
-    // Milliseconds from a list to the next request.
+    // Milliseconds from one request for the list to the next.
     pause = pauseMin;
+    // When the latest list was asked for. Its answer may have been under way ever since.
     #listedAt = -Infinity;
     #heardAt = -Infinity;
     /** @type {number | null} Null unless a request for the list is open. */
@@ -42,13 +44,10 @@ export class Freshness {
         if (this.state(now) !== "lost") this.#heardAt = now;
     }
 
-    /**
-     * @param {number} members How many the list has.
-     * @param {number} now
-     */
-    onListed(members, now) {
+    /** @param {number} members How many the list has. */
+    onListed(members) {
         this.pause = Math.max(pauseMin, Math.min(pauseMax, members * pausePerMember));
-        this.#listedAt = now;
+        this.#listedAt = this.#askedAt ?? -Infinity;
         this.#askedAt = null;
         this.failure = null;
     }

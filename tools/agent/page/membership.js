@@ -58,15 +58,20 @@ export class Membership {
     /** @type {(Change & {name: string})[]} Those that came before it, which its answer agrees with. */
     #due = [];
     #agentStart = -Infinity;
-    #clockOffset = 0;
+    #askedAt = 0;
+    #clockOffset = Date.now() - performance.now();
 
     // The present by the agent's clock, which may differ from the browser's.
     get now() {
-        return Date.now() + this.#clockOffset;
+        return performance.now() + this.#clockOffset;
+    }
+
+    get state() {
+        return this.freshness.state(performance.now());
     }
 
     get isFresh() {
-        return this.freshness.state(Date.now()) === "fresh";
+        return this.state === "fresh";
     }
 
     // Only members of Serf clusters have tags, and they have them even if there are none.
@@ -90,13 +95,14 @@ export class Membership {
     }
 
     onAsked() {
-        this.freshness.onAsked(Date.now());
+        this.#askedAt = performance.now();
+        this.freshness.onAsked(this.#askedAt);
         this.#due = this.#due.concat(this.#waiting.splice(0)).slice(-waitingEventsMax);
     }
 
     /** @param {{node: string, time: string, members: Member[]}} details The agent's answer. */
     onListed({node, time, members}) {
-        const wasLost = this.freshness.state(Date.now()) === "lost";
+        const wasLost = this.state === "lost";
         const listedAt = Date.parse(time);
         for (const member of members) {
             member.label = label(member.name);
@@ -110,8 +116,9 @@ export class Membership {
         this.#noteGap(wasLost, listedAt);
         this.#extendHistories(listedAt);
         this.listedAt = listedAt;
-        this.#clockOffset = listedAt - Date.now();
-        this.freshness.onListed(members.length, Date.now());
+        // The agent has read its clock at some time between the request and the answer.
+        this.#clockOffset = Math.max(listedAt - performance.now(), Math.min(this.#clockOffset, listedAt - this.#askedAt));
+        this.freshness.onListed(members.length);
     }
 
     /**

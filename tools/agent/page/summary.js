@@ -32,9 +32,9 @@ export function clusterState(countOf) {
 /**
  * Only a fresh list says anything about the present.
  * @param {Membership} membership
- * @param {string} state Of its freshness.
  */
-export function headline(membership, state) {
+export function headline(membership) {
+    const {state} = membership;
     if (state === "fresh") return clusterState(group => membership.countOf(group));
     if (state === "waiting") return {group: "none", text: "Waiting for the list of members"};
     const {failure} = membership.freshness;

@@ -110,7 +110,7 @@ export class TablesPanel {
         try {
             const {tables} = await (filter ? ask("table/search", {filter}) : ask("table"));
             this.#rule.hidden = filter === "";
-            this.#show(tables);
+            this.show(tables);
         } catch (error) {
             if (!(error instanceof Unanswered)) throw error;
             // The rows of an earlier answer must not pass for the result of this filter.
@@ -120,7 +120,7 @@ export class TablesPanel {
     }
 
     /** @param {Table[]} tables */
-    #show(tables) {
+    show(tables) {
         this.#place.classList.remove("stale");
         this.#place.parentElement?.toggleAttribute("hidden", tables.length === 0);
         this.#filter.placeholder = tables.length === 0 ? "Filter" : "Filter members, entries";
