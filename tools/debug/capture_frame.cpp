@@ -19,6 +19,7 @@ constexpr std::uint16_t ethertype_ipv4 = 0x0800;
 constexpr std::uint16_t ethertype_ipv6 = 0x86dd;
 constexpr std::uint16_t ethertype_vlan = 0x8100;
 constexpr std::uint16_t ethertype_service_vlan = 0x88a8;
+constexpr std::uint16_t ethertype_legacy_vlan = 0x9100;  // the outer tag before IEEE 802.1ad
 constexpr std::size_t vlan_tag_bytes = 4;
 constexpr std::size_t ipv4_header_min = 20;
 constexpr std::size_t ipv6_header_bytes = 40;
@@ -53,6 +54,11 @@ std::optional<LinkHeader> link_header(int link_type) {
     }
 }
 
+bool is_vlan_tag(std::uint16_t ethertype) {
+    return ethertype == ethertype_vlan || ethertype == ethertype_service_vlan ||
+           ethertype == ethertype_legacy_vlan;
+}
+
 // Returns the IP packet in a frame, skipping any VLAN tags, or nothing if the frame carries no IP
 // packet.
 std::optional<BytesView> ip_packet(const LinkHeader& link, BytesView frame) {
@@ -60,8 +66,7 @@ std::optional<BytesView> ip_packet(const LinkHeader& link, BytesView frame) {
     BytesView rest = frame.subspan(link.bytes);
     if (!link.ethertype_at) return rest;
     std::uint16_t ethertype = read_u16(frame.subspan(*link.ethertype_at));
-    while ((ethertype == ethertype_vlan || ethertype == ethertype_service_vlan) &&
-           rest.size() >= vlan_tag_bytes) {
+    while (is_vlan_tag(ethertype) && rest.size() >= vlan_tag_bytes) {
         ethertype = read_u16(rest.subspan(2));
         rest = rest.subspan(vlan_tag_bytes);
     }

@@ -141,6 +141,8 @@ TEST_CASE("link-layer headers are skipped, and unrelated traffic is ignored", "[
     };
     CHECK(parse_frame(DLT_EN10MB, behind("ffffffffffff 000000000000 0800")));
     CHECK(parse_frame(DLT_EN10MB, behind("ffffffffffff 000000000000 8100 0001 0800")));
+    CHECK(parse_frame(DLT_EN10MB, behind("ffffffffffff 000000000000 9100 0001 0800")));
+    CHECK(parse_frame(DLT_EN10MB, behind("ffffffffffff 000000000000 9100 0001 8100 0002 0800")));
     CHECK(parse_frame(DLT_LINUX_SLL, behind("0000 0001 0006 0000000000000000 0800")));
     CHECK(parse_frame(DLT_LINUX_SLL2, behind("0800 0000 00000001 0001 00 06 0000000000000000")));
     CHECK(parse_frame(DLT_NULL, behind("02000000")));
