@@ -54,8 +54,9 @@ std::vector<std::string> pair_lines(const std::vector<PairTotal>& pairs) {
         lines.push_back(count_of(healthy_pairs, "healthy pair") + " with " +
                         count_of(healthy_pings, "answered ping"));
     if (unknown_pings > 0)
-        lines.push_back(count_of(unknown_pings, "ping") +
-                        " not judged: the capture ends too soon, or has no readable way back");
+        lines.push_back(
+            count_of(unknown_pings, "ping") +
+            " not judged: the capture ends too soon, has no readable way back, or hides who answered");
     return lines;
 }
 

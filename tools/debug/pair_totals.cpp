@@ -57,6 +57,7 @@ void PairTotals::add(const Arrival& arrival, const Layer& tree) {
     // A packet that lacks a fragment comes long after its time, so it must not set the clock.
     if (!is_whole(tree)) {
         ++route->second;
+        ++unreadable_from_[arrival.from];
         return;
     }
 
@@ -80,7 +81,10 @@ void PairTotals::on_ping(const Arrival& packet, const Layer& ping) {
     if (probe.pinged != nullptr) return;
     const Member sender = member_at(packet.from, name_in(ping, "SourceNode"));
     const Member target = member_at(packet.to, name_in(ping, "Node"));
-    probe.pinged = &pairs_[{sender, target}];
+    auto& [members, pair] = *pairs_.try_emplace({sender, target}).first;
+    probe.pinged = &pair;
+    probe.target = &members.second;
+    probe.unreadable_before = unreadable_from(packet.from);
     probe.way_back = probe.pinged->way_back = {packet.to, packet.from};
 }
 
@@ -99,7 +103,10 @@ void PairTotals::on_ack(const Arrival& packet, const Layer& ack) {
     ProbeId id{packet.to, field_or_zero<std::uint64_t>(ack, "SeqNo")};
     const auto advertised = advertised_.find(packet.to);
     if (advertised != advertised_.end() && !probes_.contains(id)) id.first = advertised->second;
-    remember_latest(packet.from, probe_of(id).acked_by);
+    Probe& probe = probe_of(id);
+    const bool is_new = remember_latest(packet.from, probe.acked_by);
+    if (is_new && probe.pinged != nullptr && unreadable_from(probe.way_back.second) > probe.unreadable_before)
+        probe.may_have_asked_others = true;
 }
 
 // Gossip repeats an accusation through many members, so the packet's addresses say nothing.
@@ -140,19 +147,37 @@ void PairTotals::judge_oldest_probe() {
     const Probe probe = std::move(probes_.extract(probes_in_order_.front()).mapped());
     probes_in_order_.pop_front();
     if (probe.pinged == nullptr) return;
-    const SocketAddress& target = probe.way_back.first;
-    // A target with several addresses may answer from another one. But helpers pass on their own
-    // answers under the same number, so once they are asked, only the target's address counts.
-    const bool is_answered = probe.has_asked_others
-                                 ? std::ranges::find(probe.acked_by, target) != probe.acked_by.end()
-                                 : !probe.acked_by.empty();
-    if (is_answered) {
+    const auto is_target = [&](const SocketAddress& from) { return from == probe.way_back.first; };
+    const auto is_helper = [&](const SocketAddress& from) { return is_other_member(from, probe); };
+    const auto is_nameless = [&](const SocketAddress& from) { return !names_.contains(from); };
+    // A helper passes on its answer under the number of the ping (Go: net.go handleIndirectPing).
+    // Such an ack proves that helpers were asked, even if the capture lacks the requests.
+    const bool has_helpers = probe.has_asked_others || std::ranges::any_of(probe.acked_by, is_helper);
+    if (has_helpers && !probe.has_asked_others) ++probe.pinged->indirect_requests;
+    // A target with several addresses may answer from another one. An unknown address is taken for
+    // the target's only if no helper can have been asked.
+    const bool has_other_ack = !has_helpers && !probe.acked_by.empty();
+    const bool is_in_doubt =
+        has_other_ack && probe.may_have_asked_others && std::ranges::all_of(probe.acked_by, is_nameless);
+    if (std::ranges::any_of(probe.acked_by, is_target) || (has_other_ack && !is_in_doubt)) {
         ++probe.pinged->answered;
-    } else if (now_ - probe.begun < silence_min) {
+    } else if (is_in_doubt || now_ - probe.begun < silence_min) {
         ++probe.pinged->unknown;
     } else {
         ++probe.pinged->silent;
     }
+}
+
+// Whether the capture shows that `address` belongs to another member than the target of the ping.
+bool PairTotals::is_other_member(const SocketAddress& address, const Probe& probe) const {
+    if (address == probe.way_back.first) return false;
+    const auto name = names_.find(address);
+    return name != names_.end() && name->second != name_of(*probe.target);
+}
+
+std::uint64_t PairTotals::unreadable_from(const SocketAddress& sender) const {
+    const auto found = unreadable_from_.find(sender);
+    return found == unreadable_from_.end() ? 0 : found->second;
 }
 
 std::optional<std::uint64_t> PairTotals::unreadable_on(const Route& route) const {

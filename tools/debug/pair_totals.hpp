@@ -65,9 +65,14 @@ private:
     // The messages that share a sequence number of one member.
     struct Probe {
         Moment begun{};
-        Pair* pinged = nullptr;  // null until the ping is seen
+        Pair* pinged = nullptr;          // null until the ping is seen
+        const Member* target = nullptr;  // the second half of the key of `pinged`
         Route way_back;
+        // How many packets of the sender were unreadable before the ping.
+        std::uint64_t unreadable_before = 0;
         bool has_asked_others = false;
+        // Whether the sender has sent an unreadable packet between the ping and an ack.
+        bool may_have_asked_others = false;
         std::vector<SocketAddress> acked_by;
     };
     using ProbeId = std::pair<SocketAddress, std::uint64_t>;  // where answers go, and the number
@@ -80,6 +85,8 @@ private:
     Probe& probe_of_sender(const Arrival& packet, const Layer& message);
     Member member_at(const SocketAddress& address, const std::string& name);
     void judge_oldest_probe();
+    bool is_other_member(const SocketAddress& address, const Probe& probe) const;
+    std::uint64_t unreadable_from(const SocketAddress& sender) const;
     // How many packets on this route could not be read; absent if no packet took it.
     std::optional<std::uint64_t> unreadable_on(const Route& route) const;
     bool shows_way_back(const Pair& pair) const;
@@ -95,6 +102,7 @@ private:
     // that could not be read.
     std::map<SocketAddress, std::map<SocketAddress, std::uint64_t>> routes_to_;
     std::size_t routes_ = 0;
+    std::map<SocketAddress, std::uint64_t> unreadable_from_;  // the same packets, by source
     std::map<SocketAddress, std::string> names_;
     // For the address from which a member sends: the one at which it asks for answers. They differ
     // behind a NAT, and on a host with several addresses.

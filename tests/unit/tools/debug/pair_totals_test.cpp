@@ -12,6 +12,8 @@ namespace {
 using namespace std::chrono_literals;
 using Lines = std::vector<std::string>;
 
+const Bytes unreadable(60, 1);
+
 // The member "a" has the address 10.0.0.97, and so on.
 SocketAddress address_of(char member) {
     return SocketAddress::parse("10.0.0." + std::to_string(member) + ":7946").value();
@@ -202,6 +204,53 @@ TEST_CASE("helpers are asked once per probe, and their answer is not the target'
     CHECK(capture.finish() == "a>b answered=1 unanswered=1 indirect=2");
 }
 
+TEST_CASE("an ack of another member is no direct answer, even if the request to it is missing",
+          "[tools][pairs]") {
+    Capture capture;
+    capture.ping('a', 'b', 1);
+    if (GENERATE(false, true)) capture.add('a', 'c', unreadable);
+    capture.ack('c', 'a', 1);
+    const bool answers_late = GENERATE(false, true);
+    if (answers_late) capture.ack('b', 'a', 1);
+    capture.ping('c', 'a', 7);
+    capture.ack('a', 'c', 7);
+    capture.pass(1s);
+    CHECK(capture.finish() ==
+          std::string(answers_late ? "a>b answered=1" : "a>b unanswered=1") + " indirect=1; c>a answered=1");
+}
+
+TEST_CASE("an ack from an unknown address is in doubt only if helpers may have been asked",
+          "[tools][pairs]") {
+    Capture capture;
+    std::string expected = "a>b answered=1";
+    capture.gossip('b', 'a');
+    capture.add('a', 'c', unreadable);
+    capture.ping('a', 'b', 1);
+    SECTION("an unreadable packet of the sender before the ack may be a request") {
+        capture.add('a', 'c', unreadable);
+        capture.ack('m', 'a', 1);
+        expected = "a>b unknown=1";
+    }
+    SECTION("one after the ack is not") {
+        capture.ack('m', 'a', 1);
+        capture.add('a', 'c', unreadable);
+        capture.ack('m', 'a', 1);
+    }
+    SECTION("nor is one of another member") {
+        capture.add('c', 'a', unreadable);
+        capture.ack('m', 'a', 1);
+    }
+    SECTION("an address is known once the target has pinged from it") {
+        capture.add('a', 'c', unreadable);
+        capture.ack('m', 'a', 1);
+        capture.ping('b', 'a', 7, 'm');
+        capture.ack('a', 'b', 7);
+        expected += "; b>a answered=1";
+    }
+    capture.pass(1s);
+    CHECK(capture.finish() == expected);
+}
+
 TEST_CASE("a NAT or a second address causes no loss", "[tools][pairs]") {
     Capture capture;
     // The member "a" sends from the address of "n". Both sides of the NAT are captured, or one.
@@ -295,6 +344,8 @@ TEST_CASE("the totals end at their limit of pairs, and say so", "[tools][pairs]"
 }
 
 TEST_CASE("healthy pairs share a line, and a pair without a judged ping is not healthy", "[tools][pairs]") {
+    const std::string not_judged =
+        "8 pings not judged: the capture ends too soon, has no readable way back, or hides who answered";
     CHECK(pair_lines(
               {{.from = "a", .to = "b", .answered = 6, .unanswered = 2, .unknown = 1, .indirect_requests = 3},
                {.from = "a", .to = "c", .unknown = 4, .indirect_requests = 1},
@@ -306,7 +357,7 @@ TEST_CASE("healthy pairs share a line, and a pair without a judged ping is not h
                 "a          b   9      2 (25%)     3         0",
                 "a          c   4      ?           1         0",
                 "\"\\x1b[2J\"  a   0      -           0         1", "2 healthy pairs with 12 answered pings",
-                "8 pings not judged: the capture ends too soon, or has no readable way back"});
+                not_judged});
     CHECK_THAT(pair_lines({}).at(0), Catch::Contains("no ping"));
 }
 
