@@ -49,14 +49,12 @@ bool remember_latest(const T& value, std::vector<T>& latest) {
 
 void PairTotals::add(const Arrival& arrival, const Layer& tree) {
     using wire::MessageType;
-    if (arrival.carrier != Carrier::udp) return;
-    has_overflowed_ = std::max({pairs_.size(), routes_}) >= pairs_max_;
-    if (has_overflowed_) return;
-    const auto [route, is_new] = routes_to_[arrival.to].try_emplace(arrival.from);
-    if (is_new) ++routes_;
+    if (arrival.carrier != Carrier::udp || exceeded_limit_) return;
+    std::uint64_t* const unreadable = unreadable_on_route_of(arrival);
+    if (unreadable == nullptr) return;
     // A packet that lacks a fragment comes long after its time, so it must not set the clock.
     if (!is_whole(tree)) {
-        ++route->second;
+        ++*unreadable;
         ++unreadable_from_[arrival.from];
         return;
     }
@@ -81,9 +79,10 @@ void PairTotals::on_ping(const Arrival& packet, const Layer& ping) {
     if (probe.pinged != nullptr) return;
     const Member sender = member_at(packet.from, name_in(ping, "SourceNode"));
     const Member target = member_at(packet.to, name_in(ping, "Node"));
-    auto& [members, pair] = *pairs_.try_emplace({sender, target}).first;
-    probe.pinged = &pair;
-    probe.target = &members.second;
+    auto* const entry = entry_of(sender, target);
+    if (entry == nullptr) return;
+    probe.pinged = &entry->second;
+    probe.target = &entry->first.second;
     probe.unreadable_before = unreadable_from(packet.from);
     probe.way_back = probe.pinged->way_back = {packet.to, packet.from};
 }
@@ -95,7 +94,7 @@ void PairTotals::on_indirect_ping(const Arrival& packet, const Layer& request) {
     if (std::exchange(probe_of_sender(packet, request).has_asked_others, true)) return;
     const Member sender = member_at(packet.from, source);
     const Member target = member_at(address_in(request, "Target", "Port"), name_in(request, "Node"));
-    ++pairs_[{sender, target}].indirect_requests;
+    if (auto* const entry = entry_of(sender, target)) ++entry->second.indirect_requests;
 }
 
 // An ack may come before its ping if the captures of several hosts were merged.
@@ -115,9 +114,30 @@ void PairTotals::on_accusation(const Layer& accusation) {
     const std::string accused = name_in(accusation, "Node");
     const bool is_leave = accuser == accused;
     if (is_leave) return;
-    Pair& pair = pairs_[{accuser, accused}];
+    auto* const entry = entry_of(accuser, accused);
+    if (entry == nullptr) return;
+    Pair& pair = entry->second;
     if (remember_latest(field_or_zero<std::uint64_t>(accusation, "Incarnation"), pair.accused_incarnations))
         ++pair.accusations;
+}
+
+std::uint64_t* PairTotals::unreadable_on_route_of(const Arrival& packet) {
+    if (routes_ == routes_max() && !unreadable_on({packet.from, packet.to})) {
+        exceeded_limit_ = std::to_string(routes_max()) + " routes from one address to another";
+        return nullptr;
+    }
+    const auto [route, is_new] = routes_to_[packet.to].try_emplace(packet.from);
+    if (is_new) ++routes_;
+    return &route->second;
+}
+
+PairTotals::Pairs::value_type* PairTotals::entry_of(Member from, Member to) {
+    Pairs::key_type members{std::move(from), std::move(to)};
+    if (pairs_.size() == pairs_max_ && !pairs_.contains(members)) {
+        exceeded_limit_ = std::to_string(pairs_max_) + " pairs";
+        return nullptr;
+    }
+    return &*pairs_.try_emplace(std::move(members)).first;
 }
 
 PairTotals::Probe& PairTotals::probe_of(const ProbeId& id) {
@@ -137,9 +157,17 @@ PairTotals::Probe& PairTotals::probe_of_sender(const Arrival& packet, const Laye
     return probe_of({answer_to, field_or_zero<std::uint64_t>(message, "SeqNo")});
 }
 
+// A message without a name gets the one that is known for the address. Otherwise its pair would
+// take a second entry, and count twice toward the limit.
 PairTotals::Member PairTotals::member_at(const SocketAddress& address, const std::string& name) {
-    if (name.empty()) return address;
-    names_[address] = name;
+    const auto known = names_.find(address);
+    if (name.empty()) return known == names_.end() ? Member(address) : Member(known->second);
+    // Requests for indirect pings can name any number of addresses, on a single route.
+    if (known != names_.end()) {
+        known->second = name;
+    } else if (names_.size() < routes_max()) {
+        names_.emplace(address, name);
+    }
     return name;
 }
 

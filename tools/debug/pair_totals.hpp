@@ -2,8 +2,9 @@
 // for an indirect ping, and the accusations.
 //
 // It reads only UDP packets. A message counts once, however often it is repeated or captured.
-// Memory grows with the pairs, up to `pairs_max`, and holds the pings of the last ten seconds. No
-// I/O; not thread-safe.
+// Memory grows with the pairs, up to `pairs_max`, and with the routes from one address to another,
+// up to two for each of those pairs. It also holds the pings of the last ten seconds. No I/O; not
+// thread-safe.
 #pragma once
 
 #include <deque>
@@ -40,9 +41,8 @@ public:
     // Ends the capture. Returns the pairs, those with the most troubles first.
     std::vector<PairTotal> finish();
 
-    // Whether the rest of the capture was left out, because `pairs_max` was reached.
-    bool has_overflowed() const { return has_overflowed_; }
-    std::size_t pairs_max() const { return pairs_max_; }
+    // The limit at which the rest of the capture was left out, such as "1000000 pairs", if any.
+    const std::optional<std::string>& exceeded_limit() const { return exceeded_limit_; }
 
 private:
     // A time of the capture. In this unit, no difference of two times overflows.
@@ -61,6 +61,8 @@ private:
         Route way_back;                                   // of the latest ping
         std::vector<std::uint64_t> accused_incarnations;  // the latest few
     };
+
+    using Pairs = std::map<std::pair<Member, Member>, Pair>;
 
     // The messages that share a sequence number of one member.
     struct Probe {
@@ -81,6 +83,10 @@ private:
     void on_indirect_ping(const Arrival& packet, const Layer& request);
     void on_ack(const Arrival& packet, const Layer& ack);
     void on_accusation(const Layer& accusation);
+    // These two return null, and set `exceeded_limit_`, if there is no room for a new entry.
+    std::uint64_t* unreadable_on_route_of(const Arrival& packet);
+    Pairs::value_type* entry_of(Member from, Member to);
+    std::size_t routes_max() const { return 2 * pairs_max_; }
     Probe& probe_of(const ProbeId& id);
     Probe& probe_of_sender(const Arrival& packet, const Layer& message);
     Member member_at(const SocketAddress& address, const std::string& name);
@@ -93,9 +99,9 @@ private:
     std::string name_of(const Member& member) const;
 
     std::size_t pairs_max_;
-    bool has_overflowed_ = false;
+    std::optional<std::string> exceeded_limit_;
     Moment now_{};
-    std::map<std::pair<Member, Member>, Pair> pairs_;  // never erased: probes point into it
+    Pairs pairs_;  // never erased: probes point into it
     std::map<ProbeId, Probe> probes_;
     std::deque<ProbeId> probes_in_order_;
     // Each route that a packet took, by destination and then source, with the number of its packets

@@ -67,9 +67,8 @@ void print_pairs(PairTotals& totals, bool as_json) {
     } else {
         for (const std::string& line : pair_lines(pairs)) print_line(line);
     }
-    if (totals.has_overflowed())
-        complain(codec_name, "--pairs has reached its limit of " + std::to_string(totals.pairs_max()) +
-                                 " pairs, and leaves out the rest of the capture");
+    if (const auto& limit = totals.exceeded_limit())
+        complain(codec_name, "--pairs has reached its limit of " + *limit + ", and leaves out the rest of the capture");
 }
 
 ExitCode decode_capture(const PcapOptions& options) {
@@ -99,7 +98,7 @@ ExitCode decode_capture(const PcapOptions& options) {
     if (printer.has_failed_to_decrypt() && has_hexadecimal_key(options.tree.keys))
         complain(codec_name, hexadecimal_key_advice);
     if (!printed) report(printed.error());
-    const bool is_all_read = printed && printer.broken() + printer.cut() == 0 && !totals.has_overflowed();
+    const bool is_all_read = printed && printer.broken() + printer.cut() == 0 && !totals.exceeded_limit();
     return is_all_read ? ExitCode::success : ExitCode::failure;
 }
 
@@ -115,8 +114,11 @@ constexpr const char* pairs_help =
     "A ping without an answer is not judged if it lies in the last second of the capture, if the capture "
     "does not show its way back, or if a packet on that way cannot be read. Nor is a ping whose ack comes "
     "from an unknown address after a packet of FROM that cannot be read. Packets that the capture lacks "
-    "look like loss, such as the IPv6 fragments that a filter for a port drops. Memory grows with the pairs, "
-    "up to a million of them.\n"
+    "look like loss, such as the IPv6 fragments that a filter for a port drops.\n"
+    "\n"
+    "Counting stops at a million pairs, or at two million routes from one address to another. A member whose "
+    "name is not known yet forms pairs under its address. At most 100,000 pings wait for an answer, so above "
+    "10,000 pings per second they wait for less than 10 seconds.\n"
     "\n"
     "With --json, each pair has a line, healthy or not: {\"event\": \"pair\", \"from\", \"to\", \"pings\", "
     "\"unanswered\", \"not_judged\", \"indirect_requests\", \"accusations\"}. The summary follows.";
@@ -142,8 +144,9 @@ Manual pcap_manual() {
             "what was skipped, by protocol and port. A message that the capture has only in part is shown "
             "as far as it goes and marked as cut.\n"
             "\n"
-            "Whatever the size of FILE, at most 256 MiB wait for their rest: 128 MiB of streams, 64 MiB of "
-            "messages in pieces, and 64 MiB of fragments, which wait for 30 seconds of the capture.",
+            "Whatever the size of FILE, only this much waits for its rest: 4,096 directions of TCP "
+            "connections with 128 MiB in all and 8 MiB behind a gap in each; 1,024 messages in pieces with 64 MiB "
+            "in all; and the fragments of the latest 1,024 fragmented packets, for 30 seconds of the capture.",
         .sections = {{"PAIRS", pairs_help},
                      {"JSON",
                       "One line per packet and stream: {\"time\", \"carrier\", \"from\", \"to\", \"bytes\", "

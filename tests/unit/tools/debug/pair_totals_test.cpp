@@ -303,10 +303,31 @@ TEST_CASE("only the latest pings and accusations are kept, even if the clock sta
     CHECK(capture.finish() == "c>d accusations=18; a>b unknown=1");
 }
 
-TEST_CASE("packets without pings count toward the limit of pairs, too", "[tools][pairs]") {
+TEST_CASE("packets without pings end the totals at the limit of routes, which is named", "[tools][pairs]") {
     Capture capture(PairTotals(2));
-    for (const char to : {'b', 'c', 'd'}) capture.gossip('a', to);
-    CHECK(capture.totals.has_overflowed());
+    for (const char to : {'b', 'c', 'd', 'e', 'b'}) capture.gossip('a', to);
+    CHECK_FALSE(capture.totals.exceeded_limit());
+    capture.gossip('a', 'f');
+    CHECK(capture.totals.exceeded_limit() == "4 routes from one address to another");
+}
+
+TEST_CASE("as many pairs as the limit names are counted, with their answers", "[tools][pairs]") {
+    Capture capture(PairTotals(3));
+    for (const std::uint32_t number : {1U, 2U}) {
+        for (const char from : {'a', 'b', 'c'}) {
+            capture.ping(from, 'd', number);
+            capture.ack('d', from, number);
+        }
+    }
+    CHECK_FALSE(capture.totals.exceeded_limit());
+    CHECK(capture.finish() == "a>d answered=2; b>d answered=2; c>d answered=2");
+}
+
+TEST_CASE("a pair counts once toward the limit, although its pings lack a known name", "[tools][pairs]") {
+    Capture capture(PairTotals(1));
+    capture.ping('a', 'b', 1);
+    capture.send('a', 'b', wire::Ping{2, "b", {}});
+    CHECK(capture.finish() == "a>b unknown=2");
 }
 
 TEST_CASE("an accusation counts once per incarnation, and a leave is none", "[tools][pairs]") {
@@ -337,9 +358,12 @@ TEST_CASE("pings over TCP are not counted", "[tools][pairs]") {
 TEST_CASE("the totals end at their limit of pairs, and say so", "[tools][pairs]") {
     Capture capture(PairTotals(2));
     for (const char* accused : {"b", "c"}) capture.send('a', 'b', wire::Suspect{1, accused, "a"});
-    CHECK_FALSE(capture.totals.has_overflowed());
-    capture.send('a', 'b', wire::Suspect{1, "d", "a"});
-    CHECK(capture.totals.has_overflowed());
+    CHECK_FALSE(capture.totals.exceeded_limit());
+    SECTION("at an accusation") { capture.send('a', 'b', wire::Suspect{1, "d", "a"}); }
+    SECTION("at a ping") { capture.ping('a', 'd', 1); }
+    SECTION("at a request to a helper") { capture.ask('a', 'b', 'd', 1); }
+    capture.send('a', 'b', wire::Suspect{2, "b", "a"});
+    CHECK(capture.totals.exceeded_limit() == "2 pairs");
     CHECK(capture.finish() == "a>b accusations=1; a>c accusations=1");
 }
 
