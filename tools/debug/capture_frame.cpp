@@ -59,19 +59,23 @@ bool is_vlan_tag(std::uint16_t ethertype) {
            ethertype == ethertype_legacy_vlan;
 }
 
-// Returns the IP packet in a frame, skipping any VLAN tags, or nothing if the frame carries no IP
-// packet.
-std::optional<BytesView> ip_packet(const LinkHeader& link, BytesView frame) {
-    if (frame.size() < link.bytes) return std::nullopt;
-    BytesView rest = frame.subspan(link.bytes);
-    if (!link.ethertype_at) return rest;
-    std::uint16_t ethertype = read_u16(frame.subspan(*link.ethertype_at));
+// What follows the link-layer header and any VLAN tags.
+struct LinkPayload {
+    BytesView bytes;
+    bool is_ip = false;
+};
+
+LinkPayload link_payload(int link_type, BytesView frame) {
+    const auto link = link_header(link_type);
+    if (!link || frame.size() < link->bytes) return {};
+    BytesView rest = frame.subspan(link->bytes);
+    if (!link->ethertype_at) return {rest, true};
+    std::uint16_t ethertype = read_u16(frame.subspan(*link->ethertype_at));
     while (is_vlan_tag(ethertype) && rest.size() >= vlan_tag_bytes) {
         ethertype = read_u16(rest.subspan(2));
         rest = rest.subspan(vlan_tag_bytes);
     }
-    if (ethertype != ethertype_ipv4 && ethertype != ethertype_ipv6) return std::nullopt;
-    return rest;
+    return {rest, ethertype == ethertype_ipv4 || ethertype == ethertype_ipv6};
 }
 
 // Removes padding after the packet and marks a packet that was not captured completely.
@@ -179,12 +183,21 @@ std::optional<InnerFrame> parse_geneve(BytesView bytes) {
 
 bool is_known_link(int link_type) { return link_header(link_type).has_value(); }
 
+CookedInterface parse_cooked_interface(int link_type, BytesView frame) {
+    constexpr std::size_t index_at = 4;
+    constexpr std::size_t packet_type_at = 10;
+    constexpr std::uint8_t sent_by_this_host = 4;
+    if (link_type != DLT_LINUX_SLL2 || frame.size() <= packet_type_at) return {};
+    return {read_u32(frame.subspan(index_at)), frame[packet_type_at] == sent_by_this_host};
+}
+
+BytesView frame_content(int link_type, BytesView frame) { return link_payload(link_type, frame).bytes; }
+
 std::optional<IpPacket> parse_ip(int link_type, BytesView frame) {
-    const auto link = link_header(link_type);
-    const auto packet = link ? ip_packet(*link, frame) : std::nullopt;
-    if (!packet || packet->empty()) return std::nullopt;
-    const int version = (*packet)[0] >> 4;
-    return version == 4 ? parse_ipv4(*packet) : version == 6 ? parse_ipv6(*packet) : std::nullopt;
+    const auto [packet, is_ip] = link_payload(link_type, frame);
+    if (!is_ip || packet.empty()) return std::nullopt;
+    const int version = packet[0] >> 4;
+    return version == 4 ? parse_ipv4(packet) : version == 6 ? parse_ipv6(packet) : std::nullopt;
 }
 
 std::optional<Segment> parse_segment(const IpPacket& packet) {

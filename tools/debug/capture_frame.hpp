@@ -48,8 +48,23 @@ struct Segment {
     std::size_t uncaptured_bytes = 0;  ///< How many bytes the capture lacks after `payload`.
 };
 
+// The interface that a frame of `tcpdump -i any` names. Only the newer of Linux's two "cooked" link
+// types, DLT_LINUX_SLL2, has it.
+struct CookedInterface {
+    std::uint32_t index = 0;
+    bool is_outgoing = false;
+
+    bool operator==(const CookedInterface&) const = default;
+};
+
 // True if frames of this libpcap link type (DLT_) are supported.
 bool is_known_link(int link_type);
+
+// Returns zeros if the frame names no interface.
+CookedInterface parse_cooked_interface(int link_type, BytesView frame);
+
+// Returns what follows the link-layer header and any VLAN tags, whatever its protocol.
+BytesView frame_content(int link_type, BytesView frame);
 
 // Returns nothing for other protocols than IP, and for malformed headers.
 std::optional<IpPacket> parse_ip(int link_type, BytesView frame);

@@ -68,7 +68,21 @@ void print_pairs(PairTotals& totals, bool as_json) {
         for (const std::string& line : pair_lines(pairs)) print_line(line);
     }
     if (const auto& limit = totals.exceeded_limit())
-        complain(codec_name, "--pairs has reached its limit of " + *limit + ", and leaves out the rest of the capture");
+        complain(codec_name,
+                 "--pairs has reached its limit of " + *limit + ", and leaves out the rest of the capture");
+}
+
+void print_totals(const ArrivalPrinter& printer, const CaptureTraffic& traffic) {
+    const SkippedTraffic& skipped = traffic.skipped();
+    nlohmann::ordered_json more;
+    std::string remark;
+    if (!skipped.is_empty()) more["skipped"] = skipped.to_json();
+    if (traffic.may_include_copies()) {
+        more["may_include_copies"] = true;
+        remark = "copies may be included, because the capture does not name its interfaces";
+    }
+    printer.print_summary({}, more, remark);
+    if (!skipped.is_empty() && !output_error()) complain(codec_name, skipped.to_text());
 }
 
 ExitCode decode_capture(const PcapOptions& options) {
@@ -89,12 +103,7 @@ ExitCode decode_capture(const PcapOptions& options) {
     });
     const auto printed = read_frames(**capture, options.file, traffic);
     if (options.print.pairs) print_pairs(totals, options.print.json);
-    if (const SkippedTraffic& skipped = traffic.skipped(); skipped.is_empty()) {
-        printer.print_summary({});
-    } else {
-        printer.print_summary({}, {{"skipped", skipped.to_json()}});
-        if (!output_error()) complain(codec_name, skipped.to_text());
-    }
+    print_totals(printer, traffic);
     if (printer.has_failed_to_decrypt() && has_hexadecimal_key(options.tree.keys))
         complain(codec_name, hexadecimal_key_advice);
     if (!printed) report(printed.error());
@@ -123,6 +132,16 @@ constexpr const char* pairs_help =
     "With --json, each pair has a line, healthy or not: {\"event\": \"pair\", \"from\", \"to\", \"pings\", "
     "\"unanswered\", \"not_judged\", \"indirect_requests\", \"accusations\"}. The summary follows.";
 
+constexpr const char* copies_help =
+    "A capture of several interfaces records a packet at each one that it passes. The packet is shown and "
+    "counted once if the file names the interfaces, as pcapng and 'tcpdump -i any' with the link type "
+    "LINUX_SLL2 do. The older LINUX_SLL does not, so the totals then say that copies may be included.\n"
+    "\n"
+    "A copy has the same addresses, ports, IP ID and content as one of the latest 65,536 packets, and their "
+    "times differ by less than a second. A packet that is repeated on one interface is shown each time. So "
+    "is "
+    "a packet before and after a NAT, and a later copy may be shown if less of it is cut off.";
+
 Manual pcap_manual() {
     return {
         .summary = "decode the packets and streams of a capture",
@@ -145,16 +164,19 @@ Manual pcap_manual() {
             "as far as it goes and marked as cut.\n"
             "\n"
             "Whatever the size of FILE, only this much waits for its rest: 4,096 directions of TCP "
-            "connections with 128 MiB in all and 8 MiB behind a gap in each; 1,024 messages in pieces with 64 MiB "
-            "in all; and the fragments of the latest 1,024 fragmented packets, for 30 seconds of the capture.",
-        .sections = {{"PAIRS", pairs_help},
+            "connections with 128 MiB in all and 8 MiB behind a gap in each; 1,024 messages in pieces with "
+            "64 MiB "
+            "in all; and the fragments of the latest 1,024 fragmented packets, for 30 seconds of the "
+            "capture.",
+        .sections = {{"COPIES", copies_help},
+                     {"PAIRS", pairs_help},
                      {"JSON",
                       "One line per packet and stream: {\"time\", \"carrier\", \"from\", \"to\", \"bytes\", "
                       "\"ok\", \"cut\", \"tree\"} (tree: see 'memberlist-debug-codec decode --help'). Each "
                       "further message of a stream has a line with \"continues\": true. The "
                       "last line is {\"event\": \"summary\", \"packets\", \"packet_bytes\", \"streams\", "
                       "\"stream_bytes\", \"broken\", \"cut\"}, with \"skipped\": [{\"protocol\", \"port\", "
-                      "\"packets\"}] if anything was."}},
+                      "\"packets\"}] if anything was, and \"may_include_copies\": true for LINUX_SLL."}},
         .exit_status =
             {"0  everything could be decoded",
              "1  something is broken or cut, the file is truncated, or the output could not be written",

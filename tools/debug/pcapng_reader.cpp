@@ -145,9 +145,9 @@ private:
         if (is_simple && interface.snap_length > 0) size = std::min(size, interface.snap_length);
         if (size > body_end() - data_at) return broken("a frame is longer than its block");
         const std::uint64_t ticks = is_simple ? 0 : number(12, 4) << 32 | number(16, 4);
-        return std::optional(
-            CapturedFrame{interface.link_type, time_of(ticks, interface),
-                          BytesView(block_).subspan(data_at, static_cast<std::size_t>(size))});
+        return std::optional(CapturedFrame{interface.link_type, time_of(ticks, interface),
+                                           BytesView(block_).subspan(data_at, static_cast<std::size_t>(size)),
+                                           index});
     }
 
     Result<std::optional<CapturedFrame>> read_frame() {

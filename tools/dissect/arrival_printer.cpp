@@ -113,7 +113,8 @@ void ArrivalPrinter::print_text(const Arrival& arrival, const Layer& tree) const
     print_line(line);
 }
 
-void ArrivalPrinter::print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more) const {
+void ArrivalPrinter::print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more,
+                                   const std::string& remark) const {
     const double rate = seconds && *seconds > 0 ? static_cast<double>(packets_) / *seconds : 0;
     if (options_.json) {
         nlohmann::ordered_json json{
@@ -129,6 +130,7 @@ void ArrivalPrinter::print_summary(std::optional<double> seconds, const nlohmann
                        std::to_string(broken_) + " of them broken";
     if (cut_ > 0) line += ", " + std::to_string(cut_) + " cut";
     if (seconds) line += "; " + one_decimal(*seconds) + " s, " + one_decimal(rate) + " packets per second";
+    if (!remark.empty()) line += "; " + remark;
     print_line(line);
 }
 

@@ -42,8 +42,9 @@ public:
     // The last part appears only if something was cut, and the rate only with `seconds`. In JSON:
     // {"event": "summary", "packets", "packet_bytes", "streams", "stream_bytes", "broken", "cut",
     // "seconds", "packets_per_second"}, and the fields of `more`. A stream counts once, however
-    // many messages it has.
-    void print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more = {}) const;
+    // many messages it has. In text, `remark` ends the line.
+    void print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more = {},
+                       const std::string& remark = {}) const;
 
     std::uint64_t count() const { return packets_ + streams_; }
     std::uint64_t broken() const { return broken_; }

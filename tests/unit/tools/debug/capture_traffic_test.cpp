@@ -69,7 +69,10 @@ TEST_CASE_METHOD(Capture, "packets in tunnels arrive with their own addresses", 
 
 TEST_CASE_METHOD(Capture, "tunnels are opened only to a certain depth", "[tools][capture]") {
     Bytes packet = ip({}, udp(hello));
-    for (int depth = 0; depth < 10; ++depth) add(packet = ip({.protocol = 4}, packet));
+    for (int depth = 0; depth < 10; ++depth) {
+        add(packet = ip({.protocol = 4}, packet));
+        now += CopyFilter::delay_max;
+    }
     CHECK(arrivals.size() == CaptureTraffic::tunnels_max);
 }
 
@@ -149,7 +152,7 @@ TEST_CASE_METHOD(Capture, "a first fragment that exceeds the snap length arrives
 TEST_CASE_METHOD(Capture, "skipped packets are counted by protocol and port", "[tools][capture]") {
     add(ip({.protocol = 1}, hello));
     add(ip({}, udp(hello, 8301)));
-    add(ip({}, vxlan(ip({}, udp(hello, 8301)))));
+    add(ip({}, vxlan(ip({.id = 1}, udp(hello, 8301)))));
     add(ip({}, udp(hello, 4789)));
     add({});
     CHECK(arrivals.empty());

@@ -230,6 +230,24 @@ TEST_CASE("each interface of a capture has its own link type and clock", "[tools
     CHECK_THAT(run_pcap(joined({first, frame_on(1, ack)})).err, Contains("interface that is not described"));
 }
 
+TEST_CASE("a packet that two interfaces of a pcapng file have recorded is shown once", "[tools][pcap]") {
+    const Bytes packet = udp_v4(ack);
+    const Bytes size = number(static_cast<std::uint32_t>(packet.size()), 4, ByteOrder::little);
+    const Bytes raw_interface = block(1, from_hex("6500 0000 00000000"));
+    const Bytes copy = block(6, joined({from_hex("01000000 00000000 40420f00"), size, size, packet}));
+    const Frame frame(ethernet_frame("0800", packet));
+    const auto run = run_pcap(joined({pcapng({frame, frame}), raw_interface, copy, copy}));
+    CHECK_THAT(run.out, Contains("2 packets of 36 bytes, 0 streams of 0 bytes, 0 of them broken\n"));
+}
+
+TEST_CASE("the totals warn of copies if a capture of all interfaces does not name them", "[tools][pcap]") {
+    constexpr std::uint32_t linux_sll = 113;
+    const Frame frame(joined({Bytes(14), from_hex("0800"), udp_v4(ack)}));
+    const Bytes file = classic({frame, frame}, ByteOrder::little, linux_sll);
+    CHECK_THAT(run_pcap(file).out, Contains("2 packets") && Contains("broken; copies may be included"));
+    CHECK_THAT(run_pcap(file, {"--json"}).out, Contains(R"("may_include_copies":true)"));
+}
+
 TEST_CASE("a pcapng file with any byte changed is read or refused with a reason", "[tools][pcap]") {
     const Bytes file = pcapng({Frame(ethernet_frame("0800", udp_v4(ack)))});
     for (std::size_t i = 0; i < file.size(); ++i) {
