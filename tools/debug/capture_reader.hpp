@@ -14,7 +14,8 @@ struct CapturedFrame {
     int link_type = 0;  ///< libpcap's number (DLT_).
     WallTime time;
     BytesView bytes;  ///< Valid until the next frame is read.
-    /// Tells the interfaces of a pcapng file apart. It is absent if all frames have one source.
+    /// Tells apart the interfaces of a pcapng file, and files that overlap in time. It is absent if
+    /// all frames have one source.
     std::optional<std::uint64_t> source{};
 };
 

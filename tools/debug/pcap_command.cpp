@@ -1,12 +1,9 @@
 #include "debug/pcap_command.hpp"
 
-#include <pcap.h>
-
-#include <algorithm>
 #include <set>
 
 #include "cli/security_options.hpp"
-#include "debug/capture_reader.hpp"
+#include "debug/capture_files.hpp"
 #include "debug/capture_traffic.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/pair_report.hpp"
@@ -20,44 +17,27 @@ namespace {
 struct PcapOptions {
     TreeOptions tree;
     PrintOptions print;
-    std::string file;
+    std::vector<std::string> files;
     std::uint16_t port = 7946;  // 0: all ports
 };
 
-std::string unsupported(int link_type) {
-    const char* name = pcap_datalink_val_to_name(link_type);
-    return std::string("unsupported link type ") + (name != nullptr ? name : "unknown") +
-           "; must be Ethernet, Linux cooked, loopback or raw IP";
-}
-
-Result<std::unique_ptr<CaptureReader>> open_capture(CaptureInput& input, const std::string& path) {
-    auto file = input.open(path);
-    if (!file) return file.error();
-    auto capture = read_capture(std::move(*file));
-    if (!capture) return capture;
-    const std::vector<int> types = (*capture)->link_types();
-    if (std::none_of(types.begin(), types.end(), is_known_link))
-        return Error(Errc::invalid_argument, unsupported(types.front()));
-    return capture;
-}
-
-// Reads the whole capture. Returns why it could not be read completely, if so.
-Result<void> read_frames(CaptureReader& capture, const std::string& file, CaptureTraffic& traffic) {
+void read_frames(CaptureFiles& files, CaptureTraffic& traffic) {
     std::set<int> skipped_types;
-    Result<void> outcome;
     while (!output_error()) {
-        const auto next = capture.next();
-        if (!next) outcome = next.error();
-        const std::optional<CapturedFrame> frame = next ? *next : std::nullopt;
+        const auto frame = files.next();
         if (!frame) break;
         if (is_known_link(frame->link_type)) {
             traffic.add(*frame);
         } else if (skipped_types.insert(frame->link_type).second) {
-            complain(codec_name, file + ": skipping frames of the " + unsupported(frame->link_type));
+            complain(codec_name,
+                     files.path() + ": skipping frames of the " + unsupported_link_text(frame->link_type));
         }
     }
     traffic.finish();
-    return outcome;
+}
+
+void print_problems(const CaptureFiles& files) {
+    for (const std::string& problem : files.problems()) complain(codec_name, problem);
 }
 
 void print_pairs(PairTotals& totals, bool as_json) {
@@ -86,14 +66,9 @@ void print_totals(const ArrivalPrinter& printer, const CaptureTraffic& traffic) 
 }
 
 ExitCode decode_capture(const PcapOptions& options) {
-    CaptureInput input;
-    const auto report = [&](const Error& error) {
-        complain(codec_name,
-                 options.file + ": " + (input.failure().empty() ? error.message() : input.failure()));
-    };
-    const auto capture = open_capture(input, options.file);
-    if (!capture) {
-        report(capture.error());
+    CaptureFiles files(options.files);
+    if (!files.has_capture()) {
+        print_problems(files);
         return ExitCode::usage;
     }
     ArrivalPrinter printer(options.tree, options.print);
@@ -101,13 +76,14 @@ ExitCode decode_capture(const PcapOptions& options) {
     CaptureTraffic traffic(options.port, [&](const Arrival& arrival) {
         options.print.pairs ? totals.add(arrival, printer.read(arrival)) : printer.print(arrival);
     });
-    const auto printed = read_frames(**capture, options.file, traffic);
+    read_frames(files, traffic);
     if (options.print.pairs) print_pairs(totals, options.print.json);
     print_totals(printer, traffic);
     if (printer.has_failed_to_decrypt() && has_hexadecimal_key(options.tree.keys))
         complain(codec_name, hexadecimal_key_advice);
-    if (!printed) report(printed.error());
-    const bool is_all_read = printed && printer.broken() + printer.cut() == 0 && !totals.exceeded_limit();
+    print_problems(files);
+    const bool is_all_read =
+        files.problems().empty() && printer.broken() + printer.cut() == 0 && !totals.exceeded_limit();
     return is_all_read ? ExitCode::success : ExitCode::failure;
 }
 
@@ -145,7 +121,7 @@ constexpr const char* copies_help =
 Manual pcap_manual() {
     return {
         .summary = "decode the packets and streams of a capture",
-        .arguments = "[OPTIONS] FILE",
+        .arguments = "[OPTIONS] FILE...",
         .description =
             "Prints one line per packet, in the order of the capture, and one line per direction of a TCP "
             "connection when that direction ends. A connection that is kept for several messages gets a line "
@@ -163,7 +139,11 @@ Manual pcap_manual() {
             "what was skipped, by protocol and port. A message that the capture has only in part is shown "
             "as far as it goes and marked as cut.\n"
             "\n"
-            "Whatever the size of FILE, only this much waits for its rest: 4,096 directions of TCP "
+            "Several files, such as those of 'tcpdump -C', are read as one capture in the order of time, "
+            "whatever their names. Files that overlap in time are merged, and count as different interfaces. "
+            "Standard error names each bad file, and the others are still read.\n"
+            "\n"
+            "Whatever the size of the capture, only this much waits for its rest: 4,096 directions of TCP "
             "connections with 128 MiB in all and 8 MiB behind a gap in each; 1,024 messages in pieces with "
             "64 MiB "
             "in all; and the fragments of the latest 1,024 fragmented packets, for 30 seconds of the "
@@ -179,11 +159,11 @@ Manual pcap_manual() {
                       "\"packets\"}] if anything was, and \"may_include_copies\": true for LINUX_SLL."}},
         .exit_status =
             {"0  everything could be decoded",
-             "1  something is broken or cut, the file is truncated, or the output could not be written",
-             "2  the command line is invalid, the file is not a capture, or its link type is unsupported"},
+             "1  something is broken or cut, a file is truncated or bad, or the output could not be written",
+             "2  the command line is invalid, or no file is a capture with a supported link type"},
         .examples = {"tcpdump -i any -w gossip.pcap",
                      "memberlist-debug-codec pcap gossip.pcap --keys-file keys --label blue",
-                     "memberlist-debug-codec pcap gossip.pcap --pairs",
+                     "memberlist-debug-codec pcap gossip.pcap* --pairs",
                      "memberlist-debug-codec pcap gossip.pcap --port 0 -v",
                      "memberlist-debug-codec pcap gossip.pcap --json | jq 'select(.ok | not)'"},
     };
@@ -194,7 +174,8 @@ Manual pcap_manual() {
 void add_pcap_command(CLI::App& app, ExitCode& exit_code) {
     CLI::App& command = *app.add_subcommand("pcap");
     const auto options = std::make_shared<PcapOptions>();
-    command.add_option("FILE", options->file, "The capture file (required)")->required();
+    command.add_option("FILE", options->files, "The capture files; - is standard input (required)")
+        ->required();
     add_number(
         command, "--port", "PORT", {0, 65'535},
         [options](std::uint64_t port) { options->port = static_cast<std::uint16_t>(port); },

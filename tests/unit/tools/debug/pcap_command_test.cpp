@@ -236,7 +236,9 @@ TEST_CASE("a packet that two interfaces of a pcapng file have recorded is shown 
     const Bytes raw_interface = block(1, from_hex("6500 0000 00000000"));
     const Bytes copy = block(6, joined({from_hex("01000000 00000000 40420f00"), size, size, packet}));
     const Frame frame(ethernet_frame("0800", packet));
-    const auto run = run_pcap(joined({pcapng({frame, frame}), raw_interface, copy, copy}));
+    std::vector<std::string> further_files;
+    if (GENERATE(false, true)) further_files = {"/dev/null"};
+    const auto run = run_pcap(joined({pcapng({frame, frame}), raw_interface, copy, copy}), further_files);
     CHECK_THAT(run.out, Contains("2 packets of 36 bytes, 0 streams of 0 bytes, 0 of them broken\n"));
 }
 
