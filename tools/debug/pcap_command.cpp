@@ -114,9 +114,9 @@ constexpr const char* copies_help =
     "LINUX_SLL2 do. The older LINUX_SLL does not, so the totals then say that copies may be included.\n"
     "\n"
     "A copy has the same addresses, ports, IP ID and content as one of the latest 65,536 packets, and their "
-    "times differ by less than a second. A packet that is repeated on one interface is shown each time. So "
-    "is "
-    "a packet before and after a NAT, and a later copy may be shown if less of it is cut off.";
+    "times differ by less than a second. A packet that is repeated on one interface is shown each time. A "
+    "packet that passes a NAT is shown with its old and with its new addresses. A copy may follow a cut "
+    "packet if it has more bytes.";
 
 Manual pcap_manual() {
     return {
@@ -145,8 +145,7 @@ Manual pcap_manual() {
             "\n"
             "Whatever the size of the capture, only this much waits for its rest: 4,096 directions of TCP "
             "connections with 128 MiB in all and 8 MiB behind a gap in each; 1,024 messages in pieces with "
-            "64 MiB "
-            "in all; and the fragments of the latest 1,024 fragmented packets, for 30 seconds of the "
+            "64 MiB in all; and the fragments of the latest 1,024 fragmented packets, for 30 seconds of the "
             "capture.",
         .sections = {{"COPIES", copies_help},
                      {"PAIRS", pairs_help},
