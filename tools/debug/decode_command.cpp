@@ -17,6 +17,7 @@
 #include "memberlist/encoding.hpp"
 #include "os/descriptor.hpp"
 #include "probe/hexadecimal_key.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::tools {
 
@@ -95,7 +96,7 @@ ExitCode decode(const DecodeOptions& options) {
         if (has_failed_decryption(tree)) has_failed_to_decrypt = true;
         if (!options.print.json) return print_line(to_text(tree) + summary(tree));
         if (!more_json.empty()) more_json += ',';
-        (first_json.empty() ? first_json : more_json) += to_line(to_json(tree));
+        (first_json.empty() ? first_json : more_json) += json_text(to_json(tree));
     };
     if (options.is_stream) {
         split_stream({Carrier::tcp, {}, {}, {}, *bytes, {}}, [&](const Arrival& message) {
@@ -105,7 +106,7 @@ ExitCode decode(const DecodeOptions& options) {
         show(reader.packet(*bytes));
     }
     if (options.print.json) {
-        print_line(R"({"ok":)" + to_line(is_ok) + R"(,"tree":)" + first_json +
+        print_line(R"({"ok":)" + json_text(is_ok) + R"(,"tree":)" + first_json +
                    (more_json.empty() ? "" : R"(,"more":[)" + more_json + "]") + "}");
     }
     if (has_failed_to_decrypt && has_hexadecimal_key(options.tree.keys))

@@ -1,6 +1,7 @@
 #include "debug/pair_report.hpp"
 
 #include "dissect/tree_json.hpp"
+#include "text/json_output.hpp"
 #include "text/text_table.hpp"
 
 namespace memberlist::tools {
@@ -61,14 +62,14 @@ std::vector<std::string> pair_lines(const std::vector<PairTotal>& pairs) {
 }
 
 std::string pair_json_line(const PairTotal& pair) {
-    return to_line({{"event", "pair"},
-                    {"from", pair.from},
-                    {"to", pair.to},
-                    {"pings", pair.pings()},
-                    {"unanswered", pair.unanswered},
-                    {"not_judged", pair.unknown},
-                    {"indirect_requests", pair.indirect_requests},
-                    {"accusations", pair.accusations}});
+    return json_text({{"event", "pair"},
+                      {"from", pair.from},
+                      {"to", pair.to},
+                      {"pings", pair.pings()},
+                      {"unanswered", pair.unanswered},
+                      {"not_judged", pair.unknown},
+                      {"indirect_requests", pair.indirect_requests},
+                      {"accusations", pair.accusations}});
 }
 
 }  // namespace memberlist::tools

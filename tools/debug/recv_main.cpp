@@ -14,6 +14,7 @@
 #include "dissect/tree_json.hpp"
 #include "probe/endpoints.hpp"
 #include "probe/hexadecimal_key.hpp"
+#include "text/json_output.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {
@@ -91,7 +92,7 @@ Manual recv_manual() {
 }
 
 void print_listening(const SocketAddress& address, bool json) {
-    if (json) return print_line(to_line({{"event", "listening"}, {"address", address.to_string()}}));
+    if (json) return print_line(json_text({{"event", "listening"}, {"address", address.to_string()}}));
     print_line("listening at " + address.to_string());
 }
 

@@ -8,6 +8,7 @@
 #include "dissect/tree_text.hpp"
 #include "files/standard_streams.hpp"
 #include "text/iso_time.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::tools {
 
@@ -97,7 +98,7 @@ void ArrivalPrinter::print_json(const Arrival& arrival, const Layer& tree) const
                                 {"cut", arrival.missing != Missing::nothing}};
     if (arrival.position == StreamPosition::later) json["continues"] = true;
     json["tree"] = to_json(tree);
-    print_line(to_line(json));
+    print_line(json_text(json));
 }
 
 void ArrivalPrinter::print_text(const Arrival& arrival, const Layer& tree) const {
@@ -123,7 +124,7 @@ void ArrivalPrinter::print_summary(std::optional<double> seconds, const nlohmann
             {"cut", cut_}};
         if (seconds) json.update({{"seconds", *seconds}, {"packets_per_second", rate}});
         if (!more.is_null()) json.update(more);
-        return print_line(to_line(json));
+        return print_line(json_text(json));
     }
     std::string line = counted(packets_, "packet") + " of " + counted(packet_bytes_, "byte") + ", " +
                        counted(streams_, "stream") + " of " + counted(stream_bytes_, "byte") + ", " +

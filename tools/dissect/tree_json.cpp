@@ -3,7 +3,6 @@
 #include "dissect/tree_text.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
-#include "text/json_output.hpp"
 
 namespace memberlist::tools {
 
@@ -75,7 +74,5 @@ nlohmann::ordered_json to_json(const Layer& tree) {
     if (tree.content) json["content"] = content_json(*tree.content);
     return json;
 }
-
-std::string to_line(const nlohmann::ordered_json& json) { return json_text(json); }
 
 }  // namespace memberlist::tools

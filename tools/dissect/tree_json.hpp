@@ -18,7 +18,4 @@ namespace memberlist::tools {
 
 nlohmann::ordered_json to_json(const Layer& tree);
 
-// Prints on one line and replaces invalid UTF-8 by U+FFFD.
-std::string to_line(const nlohmann::ordered_json& json);
-
 }  // namespace memberlist::tools
