@@ -405,35 +405,57 @@ void diagnose_own_limits(const Observations& seen, std::vector<Finding>& finding
                             own_limit_advice});
 }
 
-}  // namespace
+Finding about_hidden_members(const std::vector<std::string>& hidden) {
+    return {.severity = Severity::warning,
+            .kind = "unreachable-from-here",
+            .members = hidden,
+            .problem = "This host does not reach " + shown(hidden) + ", which the cluster lists as alive.",
+            .advice =
+                "This host may reach only the target, through a forwarded port or a firewall. Or the "
+                "advertised addresses are wrong, or their hosts have just failed. Run the doctor on a "
+                "member's host."};
+}
 
-void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
-    diagnose_own_limits(seen, findings);
-    const std::vector<std::string> hidden = hidden_from_here(seen);
-    if (!hidden.empty())
-        return findings.push_back(
-            {Severity::warning, "unreachable-from-here", hidden,
-             "This host does not reach " + shown(hidden) + ", which the cluster lists as alive.",
-             "This host may reach only the target, through a forwarded port or a firewall. Or the advertised "
-             "addresses are wrong, or their hosts have just failed. Run the doctor on a member's host."});
+// Whether the member has failed our test over TCP, and neither `slow` nor `loss` accounts for that.
+bool fails_over_streams(const Observations& seen, const ObservedMember& member) {
+    if (member.stream == StreamAnswer::understood) return false;
+    const bool may_be_late = pace_explains_stream(seen, member);
+    const bool may_be_lost = has_timed_out(member.stream) && loss_explains_silence(seen, member);
+    return !may_be_late && !may_be_lost;
+}
+
+// Whether the member has answered no ping, and `loss` does not account for that.
+bool fails_pings(const Observations& seen, const ObservedMember& member) {
+    return !member.answers_packets && !loss_explains_silence(seen, member);
+}
+
+// Adds a finding for each member with a fault that no finding about several members covers.
+void diagnose_members(const Observations& seen, std::vector<Finding>& findings) {
     const bool is_udp_blocked = seen.uses_udp && is_udp_blocked_for_all(seen);
     if (is_udp_blocked) findings.push_back(about_blocked_udp(seen));
     const std::set<SocketAddress> restarting = diagnose_restarts(seen, findings);
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
-        if (member.stream == StreamAnswer::too_large) continue;
-        if (member.is_other_node && restarting.contains(member.address)) continue;
-        // If the member's slowness or lost packets explain a silence, the finding `slow` or `loss`
-        // reports that instead.
-        const bool may_be_lost = loss_explains_silence(seen, member);
-        const bool is_stream_fine = member.stream == StreamAnswer::understood ||
-                                    pace_explains_stream(seen, member) ||
-                                    (may_be_lost && has_timed_out(member.stream));
-        const bool answers_us = is_stream_fine && (member.answers_packets || is_udp_blocked || may_be_lost);
-        if (answers_us && !cannot_dial_back(member) && !is_wrong_address(cause_of(evidence_about(seen, i))))
-            continue;
-        findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));
+        const bool exceeds_our_limit = member.stream == StreamAnswer::too_large;
+        const bool is_name_from_crash_loop = member.is_other_node && restarting.contains(member.address);
+        if (exceeds_our_limit || is_name_from_crash_loop) continue;
+        const bool fails_pings_by_itself = !is_udp_blocked && fails_pings(seen, member);
+        const bool has_wrong_address = is_wrong_address(cause_of(evidence_about(seen, i)));
+        if (fails_over_streams(seen, member) || fails_pings_by_itself || cannot_dial_back(member) ||
+            has_wrong_address)
+            findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));
     }
+}
+
+}  // namespace
+
+void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
+    diagnose_own_limits(seen, findings);
+    if (const std::vector<std::string> hidden = hidden_from_here(seen); !hidden.empty()) {
+        findings.push_back(about_hidden_members(hidden));
+        return;
+    }
+    diagnose_members(seen, findings);
     diagnose_paths(seen, findings);
 }
 
