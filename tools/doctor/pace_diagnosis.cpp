@@ -51,19 +51,28 @@ std::string symptom_of(const ObservedMember& member) {
                        : "is slow: it answers, but not always in time";
 }
 
-}  // namespace
-
-bool is_late(const Observations& seen, const ObservedMember& member) {
-    if (member.pace == Pace::late) return true;
+// Returns the median of the slowest answers of the members that answer pings.
+Duration usual_delay(const Observations& seen) {
     std::vector<Duration> delays;
-    for (const ObservedMember& other : seen.members) {
-        if (other.answers_packets) delays.push_back(other.slowest_answer);
+    for (const ObservedMember& member : seen.members) {
+        if (member.answers_packets) delays.push_back(member.slowest_answer);
     }
-    if (delays.empty()) return false;
+    if (delays.empty()) return Duration::zero();
     const auto median = delays.begin() + (std::ssize(delays) - 1) / 2;
     std::ranges::nth_element(delays, median);
+    return *median;
+}
+
+}  // namespace
+
+LateMembers late_members(const Observations& seen) {
     // A quarter of our default timeout is the members' default probe timeout.
-    return member.slowest_answer >= *median + seen.timeout / 4;
+    const Duration late_from = usual_delay(seen) + seen.timeout / 4;
+    LateMembers late;
+    for (const ObservedMember& member : seen.members) {
+        if (member.pace == Pace::late || member.slowest_answer >= late_from) late.insert(&member);
+    }
+    return late;
 }
 
 bool pace_explains_stream(const Observations& seen, const ObservedMember& member) {
@@ -90,6 +99,7 @@ std::string doubt_about_paths(const Observations& seen, const std::vector<std::s
 }
 
 void diagnose_pace(const Observations& seen, std::vector<Finding>& findings) {
+    const LateMembers late = late_members(seen);
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
         // Another node answers at this member's address, which gets a finding of its own.
@@ -97,7 +107,7 @@ void diagnose_pace(const Observations& seen, std::vector<Finding>& findings) {
         const std::vector<std::string> untested = tests_without_result(seen, i);
         // Do not report a member that stopped after passing all tests; it may just have left.
         const bool has_spoiled_tests = !untested.empty() && !loss_explains_silence(seen, member);
-        if (!is_late(seen, member) && !has_spoiled_tests) continue;
+        if (!late.contains(&member) && !has_spoiled_tests) continue;
         std::string problem = shown(member) + " " + symptom_of(member);
         if (!untested.empty()) problem += ", so the doctor could not test " + shown(untested);
         findings.push_back(

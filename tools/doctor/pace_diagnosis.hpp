@@ -13,9 +13,12 @@ namespace memberlist::tools {
 // Whether the member has failed to answer in time, although it has answered before or afterwards.
 inline bool is_unsteady(const ObservedMember& member) { return member.pace != Pace::steady; }
 
-// Whether the member has answered after a timeout, or much later than the median member. A delay
-// that most members share may be that of this host.
-bool is_late(const Observations& seen, const ObservedMember& member);
+// Pointers into Observations::members.
+using LateMembers = std::set<const ObservedMember*>;
+
+// Returns the members that have answered after a timeout, or much later than the median member. A
+// delay that most members share may be that of this host.
+LateMembers late_members(const Observations& seen);
 
 // Whether our request for the member's list timed out, and the member is slow enough to explain
 // that.

@@ -133,14 +133,13 @@ bool are_connected(const Observations& seen, const std::vector<std::string>& bli
 
 // Returns the advice for members whose member lists differ. It blames the network only if nothing
 // else explains the difference.
-std::string advice_on_differences(const Observations& seen, const std::vector<std::string>& concerned,
-                                  bool packets_pass) {
+std::string advice_on_differences(const Observations& seen, const LateMembers& late,
+                                  const std::vector<std::string>& concerned, bool packets_pass) {
     if (const auto plain = lacking_serf(seen, concerned); !plain.empty()) return advice_to_use_serf(plain);
     // A slow member is declared failed by others, and wrongly declares others failed.
     std::vector<std::string> slow;
-    for (const ObservedMember& member : seen.members) {
-        if (std::ranges::count(concerned, member.name) > 0 && is_late(seen, member))
-            slow.push_back(member.name);
+    for (const ObservedMember* member : late) {
+        if (std::ranges::count(concerned, member->name) > 0) slow.push_back(member->name);
     }
     std::ranges::sort(slow);
     if (!slow.empty())
@@ -177,12 +176,13 @@ void diagnose_differences(const Observations& seen, const std::map<std::string, 
     // Groups the members by the names that their lists lack.
     std::map<std::vector<std::string>, std::vector<std::string>> viewers;
     for (const auto& [viewer, names] : missing) viewers[names].push_back(viewer);
+    const LateMembers late = late_members(seen);
     for (const auto& [names, blind] : viewers) {
         const bool is_certain = std::any_of(names.begin(), names.end(),
                                             [&](const auto& name) { return answering.contains(name); });
         std::vector<std::string> concerned = blind;
         concerned.insert(concerned.end(), names.begin(), names.end());
-        std::string advice = advice_on_differences(seen, concerned, are_connected(seen, blind, names));
+        std::string advice = advice_on_differences(seen, late, concerned, are_connected(seen, blind, names));
         findings.push_back({.severity = is_certain ? Severity::error : Severity::warning,
                             .kind = "views-differ",
                             .members = std::move(concerned),
