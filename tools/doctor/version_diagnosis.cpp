@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "base/advice.hpp"
@@ -64,20 +65,38 @@ std::string versions_text(const ProtocolVersions& versions,
     return text;
 }
 
+// The versions of one protocol that several members all support.
+struct CommonRange {
+    std::uint8_t least = 0;
+    std::uint8_t most = 255;
+
+    void narrow_to(std::uint8_t from, std::uint8_t to) {
+        least = std::max(least, from);
+        most = std::min(most, to);
+    }
+    bool is_empty() const { return least > most; }
+    bool contains(std::uint8_t version) const { return least <= version && version <= most; }
+};
+
+struct CommonVersions {
+    CommonRange protocol;
+    CommonRange application;
+
+    void add(const ProtocolVersions& member) {
+        protocol.narrow_to(member.protocol_min, member.protocol_max);
+        application.narrow_to(member.delegate_min, member.delegate_max);
+    }
+    bool understand(const ProtocolVersions& member) const {
+        return protocol.contains(member.protocol) && application.contains(member.delegate);
+    }
+};
+
 // Whether the versions that each group speaks are within the range that all groups support.
 bool understand_each_other(const std::map<VersionKey, VersionGroup>& groups) {
-    ProtocolVersions common{.protocol_min = 0, .protocol_max = 255, .delegate_min = 0, .delegate_max = 255};
-    for (const auto& [key, group] : groups) {
-        common.protocol_min = std::max(common.protocol_min, group.versions.protocol_min);
-        common.protocol_max = std::min(common.protocol_max, group.versions.protocol_max);
-        common.delegate_min = std::max(common.delegate_min, group.versions.delegate_min);
-        common.delegate_max = std::min(common.delegate_max, group.versions.delegate_max);
-    }
-    return std::all_of(groups.begin(), groups.end(), [&](const auto& entry) {
-        const ProtocolVersions& is = entry.second.versions;
-        return is.protocol >= common.protocol_min && is.protocol <= common.protocol_max &&
-               is.delegate >= common.delegate_min && is.delegate <= common.delegate_max;
-    });
+    CommonVersions common;
+    for (const auto& [key, group] : groups) common.add(group.versions);
+    return std::ranges::all_of(groups,
+                               [&](const auto& entry) { return common.understand(entry.second.versions); });
 }
 
 void diagnose_live_versions(const Observations& seen, std::vector<Finding>& findings) {
@@ -116,6 +135,63 @@ void diagnose_live_versions(const Observations& seen, std::vector<Finding>& find
     findings.push_back(std::move(finding));
 }
 
+// Formats a version that `common` lacks, such as "protocol version 0, whereas the live members
+// support 1 to 5".
+std::string foreign_version_text(const ProtocolVersions& foreign, const CommonVersions& common) {
+    const auto text = [](const std::string& protocol, std::uint8_t version, CommonRange range) {
+        const std::string least = range.least == range.most ? "only " : std::to_string(range.least) + " to ";
+        return protocol + " version " + std::to_string(version) + ", whereas the live members support " +
+               least + std::to_string(range.most);
+    };
+    if (!common.protocol.contains(foreign.protocol))
+        return text("protocol", foreign.protocol, common.protocol);
+    return text("application protocol", foreign.delegate, common.application);
+}
+
+// Entries of failed or left members with the same foreign version, and whose lists have them.
+struct ForeignEntries {
+    std::set<std::string> names;
+    std::set<std::string> listed_by;
+};
+
+// Go: state.go verifyProtocol takes the common range from the alive entries of both lists of a
+// push/pull, and then refuses the merge if any entry speaks a version outside it, whatever its
+// state. A list that fails this test by itself therefore fails it with every partner. Each list is
+// judged alone, because the targets may belong to different clusters.
+void diagnose_departed_versions(const Observations& seen, std::vector<Finding>& findings) {
+    std::map<std::string, ForeignEntries> by_version;
+    for (const ObservedMember& viewer : seen.members) {
+        if (!viewer.last_view) continue;
+        CommonVersions common;
+        for (const auto& [name, entry] : *viewer.last_view) {
+            if (entry.state == NodeState::alive) common.add(entry.versions);
+        }
+        // The live members have no version in common, which is their fault and has its own finding.
+        if (common.protocol.is_empty() || common.application.is_empty()) continue;
+        for (const auto& [name, entry] : *viewer.last_view) {
+            if (entry.is_live() || common.understand(entry.versions)) continue;
+            ForeignEntries& entries = by_version[foreign_version_text(entry.versions, common)];
+            entries.names.insert(name);
+            entries.listed_by.insert(viewer.name);
+        }
+    }
+    for (const auto& [version, entries] : by_version) {
+        const std::vector<std::string> names(entries.names.begin(), entries.names.end());
+        const std::vector<std::string> viewers(entries.listed_by.begin(), entries.listed_by.end());
+        findings.push_back(
+            {.severity = Severity::error,
+             .kind = "versions",
+             .members = names,
+             .problem = shown(viewers) + " still " + verb("list", viewers.size()) + " " + shown(names) +
+                        ", which " + (names.size() == 1 ? "has" : "have") + " failed or left, with " +
+                        version + ".",
+             .advice =
+                 "Go nodes refuse every join and push/pull with a member that has such an entry. Members "
+                 "forget it after GossipToTheDeadTime, usually within minutes, but Go's memberlist before "
+                 "v0.3.1 never forgets a member that has left: restart those members."});
+    }
+}
+
 }  // namespace
 
 std::string advice_to_use_serf(const std::vector<std::string>& plain) {
@@ -124,6 +200,7 @@ std::string advice_to_use_serf(const std::vector<std::string>& plain) {
 
 void diagnose_versions(const Observations& seen, std::vector<Finding>& findings) {
     diagnose_live_versions(seen, findings);
+    diagnose_departed_versions(seen, findings);
 }
 
 }  // namespace memberlist::tools
