@@ -341,7 +341,7 @@ check_restarts() {
     finds "a member has another label" 2 "label" "^b .* closes them without an answer" "${address[c]}"
     stop b KILL
     start_on_host b memberlist-agent --encrypt "$key"
-    finds "a member has another key" 2 "key" "^b .* does not share the cluster's key" "${address[c]}"
+    finds "a member has another key" 2 "key" "^b .* encrypts, unlike the doctor\.$" "${address[c]}"
     stop b KILL
     await a '"event":"failed","node":"b"'
     finds "the cluster knows of a failure" 1 "failed" "^b .* has failed, and still does not answer" "${address[a]}"

@@ -54,6 +54,13 @@ start_node d --encrypt "$key" --verify-outgoing false --verify-incoming false --
 await_members b d
 expect_in_time "an agent that has a key before its peers do" 0 "^Asked 2 members: no problems" \
     "${doctor[@]}" --control "$dir/d.sock"
+expect_in_time "a node that does not use its key yet is not said to lack it" 2 "has our key, but sends plain text" \
+    "${doctor[@]}" "${address[d]}" --encrypt "$key"
+expect_in_time "nor does ping say so" 1 "has our key, but sends plain text" \
+    "$1/memberlist-debug-ping" -c 1 --tcp "${address[d]}" --encrypt "$key"
+expect_in_time "nor memberlist-debug-members" 1 "sends plain text" "$1/memberlist-debug-members" "${address[d]}" --encrypt "$key"
+expect_in_time "that node does not have every key" 2 "sends plain text, whereas we have a key" \
+    "${doctor[@]}" "${address[d]}" --encrypt "$other"
 expect "the details call that partial" 0 '"encryption":"partial"' "$program" details --json --control "$dir/c.sock"
 refuses "a socket that does not exist" "cannot connect" "none.sock" doctor --control "$dir/none.sock"
 
@@ -94,7 +101,7 @@ recognizes "the agent's RPC port" "$own_net.1:7373" "is the RPC port"
 recognizes "a server with a banner" "$banner" "speaks another protocol"
 recognizes "a server that echoes" "$echo" "speaks another protocol"
 recognizes "a server that waits for a line" "$lines" "speaks another protocol"
-expect_in_time "a node without a key is still a node" 2 "does not share our key" \
+expect_in_time "a node without a key is still a node" 2 "sends plain text, whereas we have a key" \
     "${doctor[@]}" "${address[b]}" --encrypt "$key"
 start_node labeled --transport dskit --label blue
 expect_in_time "for a dskit node with a label, the advice names the transport, too" 2 "--label.*--transport" \

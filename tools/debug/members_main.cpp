@@ -122,6 +122,8 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
         advice = "that is a limit of this tool, which reads states of up to 256 MiB";
     if (advice.empty() && !is_answered && (is_connected || route.tls) && may_be_other_transport(why.code))
         advice = other_transport(addresses, config, route, options.timeout);
+    if (why.code == Errc::not_encrypted)
+        advice = "the node sends plain text: it has no key, or does not use one yet, so ask it without a key";
     // Suggest checking the key and the label only if we got a connection, because they cannot make
     // connecting fail.
     if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code)) {

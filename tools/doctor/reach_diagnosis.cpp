@@ -80,6 +80,34 @@ Finding about_address(const Observations& seen, const ObservedMember& member, Ca
     return about(member, Severity::error, "unreachable", "advertises " + flaw, std::move(advice));
 }
 
+// The finding for a member whose answers we cannot read. Members read more than we do while a key
+// is introduced or replaced, so a member that answers them needs no other key.
+Finding about_key(const ObservedMember& member, Cause cause, const Witnesses& witnesses) {
+    const bool fits_cluster = !witnesses.answered.empty() && witnesses.unanswered.empty();
+    const auto finding = [&](const std::string& predicate, std::string advice) {
+        if (!fits_cluster) return about(member, Severity::error, "key", predicate, std::move(advice));
+        return about(member, Severity::warning, "key",
+                     predicate + ", and answers " + shown(witnesses.answered), std::move(advice));
+    };
+    if (cause == Cause::sends_plaintext)
+        return finding(
+            "sends plain text",
+            "It has no key, or does not use one yet (--verify-outgoing false), which is right while a key is "
+            "being introduced. Finish each round on all members before you start the next.");
+    if (cause == Cause::missing_key)
+        return finding(
+            "encrypts, unlike the doctor",
+            "That is right while a key is being introduced, from the second round on. Finish each round on "
+            "all members before you start the next. To check this member, give the doctor its key.");
+    if (fits_cluster)
+        return finding(
+            "encrypts with a key that the doctor lacks",
+            "That is right while a key is being replaced. Give the doctor all keys of the cluster.");
+    return finding("is running, but does not share the cluster's key",
+                   "Compare its keys with those of another member, by their fingerprints (memberlist-agent "
+                   "keys), and install the missing one.");
+}
+
 // The finding for a member that answers pings, but not over TCP.
 Finding about_streams(const Observations& seen, const ObservedMember& member) {
     const std::string consequence =
@@ -220,11 +248,7 @@ Finding about_member(const Observations& seen, std::size_t index) {
             return about_cut_off_host(member, witnesses_of(seen, index), evidence.is_asked_beside_member);
         case Cause::wrong_key:
         case Cause::missing_key:
-        case Cause::needless_key:
-        case Cause::key_is_text:
-            return about(member, Severity::error, "key", "is running, but does not share the cluster's key",
-                         "Compare its keys with those of another member, by their fingerprints "
-                         "(memberlist-agent keys), and install the missing one.");
+        case Cause::sends_plaintext: return about_key(member, cause, witnesses_of(seen, index));
         case Cause::wrong_label:
             return about(member, Severity::error, "label",
                          "accepts TCP connections, but closes them without an answer, as nodes with a "

@@ -99,8 +99,8 @@ private:
                 target.other_transport =
                     other_transport({*target.address}, options_.frame, options_.route, options_.timeout);
             if (target.answer == StreamAnswer::other_key)
-                target.remedy =
-                    find_remedy({*target.address, options_.frame, options_.route, options_.timeout});
+                target.remedy = find_remedy(
+                    {*target.address, options_.frame, options_.route, options_.timeout}, target.failure);
             if (!options_.route.framing) tasks.push_back(recognize(target, {*target.address}));
         }
         run_all(io_, std::move(tasks));

@@ -29,12 +29,14 @@ Cause cause_in_address(const Evidence& evidence) {
 }
 
 // Finds out how the node's key differs from ours. A node encrypts its error reply if it encrypts
-// everything else, so the way in which reading failed shows which side has a key.
+// everything else, so the way in which reading failed shows which side encrypts. A node that does
+// not encrypt may still have a key.
 Cause cause_in_key(const Evidence& evidence) {
     if (evidence.remedy == Remedy::key_as_text) return Cause::key_is_text;
     if (evidence.remedy == Remedy::no_label) return Cause::needless_label;
+    if (evidence.remedy == Remedy::accept_plaintext) return Cause::unused_key;
     if (evidence.stream_failure == Errc::not_decryptable) return Cause::missing_key;
-    if (evidence.stream_failure == Errc::not_encrypted) return Cause::needless_key;
+    if (evidence.stream_failure == Errc::not_encrypted) return Cause::sends_plaintext;
     return evidence.remedy == Remedy::convert_key ? Cause::key_is_hexadecimal : Cause::wrong_key;
 }
 

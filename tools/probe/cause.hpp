@@ -45,6 +45,9 @@ enum class Remedy : std::uint8_t {
     /// The node answers if we send no label. Go's memberlist before v0.3.0 knows no labels, and
     /// mistakes a labeled message for an unencrypted one.
     no_label,
+    /// The node answers our encrypted ping if we accept plain text. So it has our key, but does not
+    /// encrypt, as in the first round of introducing a key.
+    accept_plaintext,
     /// None of the above helps, and a key of ours was given in hexadecimal. This one is not tried:
     /// the key has to be converted even if it is not the node's.
     convert_key
@@ -79,7 +82,8 @@ enum class Cause : std::uint8_t {
     // The node's settings differ from ours.
     wrong_key,
     missing_key,
-    needless_key,
+    sends_plaintext,  ///< The node does not encrypt, and may or may not have our key.
+    unused_key,       ///< The node has our key, but does not encrypt.
     key_is_text,
     key_is_hexadecimal,
     wrong_label,

@@ -15,7 +15,6 @@ std::string advice_on_key(Cause cause) {
     std::string advice =
         "Pass the key of the cluster with --keys-file, --keyring-file or --encrypt, or none if it has none.";
     if (cause == Cause::missing_key) advice += " The node has a key, and we have none.";
-    if (cause == Cause::needless_key) advice += " We have a key, and the node has none.";
     return advice;
 }
 
@@ -36,10 +35,17 @@ Explanation explain_cause(Cause cause, const std::string& place, const std::stri
     switch (cause) {
         case Cause::wrong_key:
         case Cause::missing_key:
-        case Cause::needless_key:
         case Cause::key_is_text:
         case Cause::key_is_hexadecimal:
             return {node + " does not share our key: " + error + ".", advice_on_key(cause)};
+        case Cause::sends_plaintext:
+            return {node + " sends plain text, whereas we have a key.",
+                    "It has no key, or does not use one yet (--verify-outgoing false), which is right while "
+                    "a key is being introduced. Ask it without a key."};
+        case Cause::unused_key:
+            return {node + " has our key, but sends plain text.",
+                    "That is right while a key is being introduced (--verify-outgoing false). Until the "
+                    "second round, ask it without a key."};
         case Cause::wrong_label:
             return {node + " closes the connection without an answer, as nodes with a different label do.",
                     "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "

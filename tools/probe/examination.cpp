@@ -64,7 +64,7 @@ Examination examine(const Contact& contact, std::string_view name) {
     Examination result = try_stream(contact, "");
     Evidence& evidence = result.evidence;
     if (evidence.stream == StreamAnswer::other_key) {
-        evidence.remedy = find_remedy(contact);
+        evidence.remedy = find_remedy(contact, evidence.stream_failure);
         return result;
     }
     if (evidence.stream == StreamAnswer::understood && !name.empty())
@@ -76,11 +76,17 @@ Examination examine(const Contact& contact, std::string_view name) {
     return result;
 }
 
-Remedy find_remedy(const Contact& contact) {
+Remedy find_remedy(const Contact& contact, const std::error_code& failure) {
     if (!contact.frame.keyring || contact.frame.keyring->empty()) return Remedy::none;
     const auto answers = [](const Contact& changed) {
         return try_stream(changed, "").evidence.stream == StreamAnswer::understood;
     };
+    if (failure == Errc::not_encrypted) {
+        Contact lenient = contact;
+        lenient.frame.verify_incoming = false;
+        lenient.frame.verify_outgoing = true;
+        if (answers(lenient)) return Remedy::accept_plaintext;
+    }
     const std::string text = to_base64(contact.frame.keyring->keys().front());
     if (const auto keyring = Keyring::create(as_bytes(text))) {
         Contact with_text = contact;

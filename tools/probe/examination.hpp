@@ -26,12 +26,12 @@ struct Examination {
     std::string error;  ///< Why there was no proper answer over TCP.
 };
 
-// Sends up to three pings over TCP, and up to 16 over UDP if the route uses UDP. `name` is the name
+// Sends up to four pings over TCP, and up to 16 over UDP if the route uses UDP. `name` is the name
 // that the node should have, or empty.
 Examination examine(const Contact& contact, std::string_view name);
 
 // Looks for a change to our settings (a Remedy) that makes the node answer. Tries each change that
-// applies with one ping over TCP.
-Remedy find_remedy(const Contact& contact);
+// applies with one ping over TCP. `failure` is why the node's answer could not be read.
+Remedy find_remedy(const Contact& contact, const std::error_code& failure);
 
 }  // namespace memberlist::tools

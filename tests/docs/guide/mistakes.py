@@ -28,9 +28,9 @@ BRIDGE = "ip address add 172.17.0.1/32 dev lo"  # as on every host that runs con
 
 # The words by which a text names each cause.
 CAUSES = {
-    "key": r"same encryption key|not share our key|must be base64|this node has (no|an encryption) key",
+    "key": r"same encryption key|not share our key|sends plain text|must be base64|this node has (no|an encryption) key",
     "we-lack-key": r"this node has no key|we have none",
-    "they-lack-key": r"peer seems to have none|node has none",
+    "they-lack-key": r"peer seems to have none|It has no key, or",
     "key-text": r"printf %s TEXT \| base64",
     "label": r"same label|different label",
     "hang-up": r"hangs up .* start the first seed of the list",

@@ -1,6 +1,7 @@
 // What the doctor concludes from who answers whom.
 #include "doctor/reach_diagnosis.hpp"
 
+#include "memberlist/error.hpp"
 #include "observation_fixture.hpp"
 #include "support/catch.hpp"
 
@@ -236,6 +237,28 @@ TEST_CASE("the network is not blamed if a member misses the latest name of a cra
     const Finding finding = diagnose(seen).at(0);
     CHECK(finding.kind == "views-differ");
     CHECK_THAT(finding.advice, Contains("10.0.0.3:7946 has restarted") && !Contains("network"));
+}
+
+TEST_CASE("no key is to be installed on a member that answers the others", "[tools][doctor]") {
+    const auto [failure, problem] = GENERATE(table<Errc, std::string>({
+        {Errc::not_encrypted, "sends plain text"},
+        {Errc::not_decryptable, "encrypts, unlike the doctor"},
+        {Errc::decrypt_failed, "encrypts with a key that the doctor lacks"},
+    }));
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.members[1].answers_packets = false;
+    seen.members[1].stream = StreamAnswer::other_key;
+    seen.members[1].stream_failure = failure;
+    const Finding finding = only_finding(seen);
+    CHECK(finding.kind == "key");
+    CHECK(finding.severity == Severity::warning);
+    CHECK(finding.problem == "b (10.0.0.2:7946) " + problem + ", and answers a and c.");
+    CHECK_THAT(finding.advice, Contains("right while a key is being") && !Contains("install"));
+
+    path(seen, 0, 1).is_answered = false;
+    CHECK(only_finding(seen).severity == Severity::error);
+    const bool advises_to_install = only_finding(seen).advice.find("install") != std::string::npos;
+    CHECK(advises_to_install == (failure == Errc::decrypt_failed));
 }
 
 }  // namespace

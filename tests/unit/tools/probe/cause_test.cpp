@@ -16,7 +16,7 @@ TEST_CASE("one try over TCP tells apart why packets get no answer", "[tools][doc
     };
     CHECK(cause(Errc::decrypt_failed, true) == Cause::wrong_key);
     CHECK(cause(Errc::not_decryptable, true) == Cause::missing_key);
-    CHECK(cause(Errc::not_encrypted, true) == Cause::needless_key);
+    CHECK(cause(Errc::not_encrypted, true) == Cause::sends_plaintext);
     CHECK(cause(Errc::stream_closed, true) == Cause::wrong_label);
     CHECK(cause(Errc::unknown_message_type, true) == Cause::other_program);
     CHECK(cause(Errc::timed_out, true) == Cause::stuck);
@@ -36,7 +36,7 @@ TEST_CASE("a hexadecimal key is blamed only if the node has a key", "[tools][doc
         return cause_of(
             {.stream = StreamAnswer::other_key, .stream_failure = failure, .remedy = Remedy::convert_key});
     };
-    CHECK(cause(Errc::not_encrypted) == Cause::needless_key);
+    CHECK(cause(Errc::not_encrypted) == Cause::sends_plaintext);
     const Explanation explanation = explain_cause(cause(Errc::decrypt_failed), "10.0.0.1:7946", "");
     CHECK_THAT(explanation.problem, Catch::Contains("does not share our key"));
     CHECK_THAT(explanation.advice, Catch::Contains("hexadecimal") && Catch::Contains("xxd -r -p | base64"));
@@ -65,6 +65,20 @@ TEST_CASE("an odd address is blamed only if the members miss the node there", "[
     CHECK(cause_of(evidence) == Cause::none);
     evidence.answers_members = false;
     CHECK(is_wrong_address(cause_of(evidence)));
+}
+
+TEST_CASE("a node that sends plain text is not said to lack the key", "[tools][doctor]") {
+    const auto explanation = [](Remedy remedy) {
+        const Evidence evidence{
+            .stream = StreamAnswer::other_key, .stream_failure = Errc::not_encrypted, .remedy = remedy};
+        return explain_cause(cause_of(evidence), "10.0.0.1:7946", "");
+    };
+    CHECK(explanation(Remedy::none).problem ==
+          "The node at 10.0.0.1:7946 sends plain text, whereas we have a key.");
+    CHECK(explanation(Remedy::accept_plaintext).problem ==
+          "The node at 10.0.0.1:7946 has our key, but sends plain text.");
+    for (const Remedy remedy : {Remedy::none, Remedy::accept_plaintext})
+        CHECK_THAT(explanation(remedy).advice, Catch::Contains("right while a key is being introduced"));
 }
 
 }  // namespace
