@@ -64,6 +64,40 @@ expect_in_time "that node does not have every key" 2 "sends plain text, whereas 
 expect "the details call that partial" 0 '"encryption":"partial"' "$program" details --json --control "$dir/c.sock"
 refuses "a socket that does not exist" "cannot connect" "none.sock" doctor --control "$dir/none.sock"
 
+# ---- nodes that answer only pings ----
+
+# Answers pings over the protocol in its first argument. It answers all other streams with the error
+# in its second argument, or hangs up if there is none.
+picky_node='import socketserver, sys, threading
+protocol, error = sys.argv[1], sys.argv[2].encode()
+ACK = b"\2\x81\xa5SeqNo\1"
+class Streams(socketserver.BaseRequestHandler):
+    def handle(self):
+        if self.request.recv(4096)[:1] == b"\0" and protocol == "tcp":
+            self.request.sendall(ACK)
+        elif error:
+            self.request.sendall(b"\x0d\x81\xa5Error" + bytes([0xa0 + len(error)]) + error)
+class Packets(socketserver.BaseRequestHandler):
+    def handle(self):
+        self.request[1].sendto(ACK, self.client_address)
+streams = socketserver.ThreadingTCPServer((sys.argv[3], 0), Streams)
+if protocol == "udp":
+    threading.Thread(target=socketserver.UDPServer(streams.server_address, Packets).serve_forever).start()
+print("""{"event":"listening","address":"%s:%d"}""" % streams.server_address, flush=True)
+streams.serve_forever()'
+
+# answers_pings WHAT PROTOCOL ERROR PATTERN
+answers_pings() {
+    start picky python3 -c "$picky_node" "$2" "$3" "$own_net.2"
+    expect_in_time "$1" 2 "$4" "${doctor[@]}" --json --timeout 500ms "${address[picky]}"
+    expect_in_time "$1, for memberlist-debug-members" 1 "answers pings" \
+        "${program%/*}/memberlist-debug-members" --timeout 500ms "${address[picky]}"
+    stop picky KILL
+}
+answers_pings "a ping over TCP rules out the label" tcp "" "answers pings, but not a request"
+answers_pings "a ping over UDP rules out the label" udp "" "answers over UDP, but not over TCP"
+answers_pings "a ping rules out the key" tcp "other cluster" "answers pings, .*other cluster"
+
 # ---- other programs ----
 
 : >"$dir/others.out"

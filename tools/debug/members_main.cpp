@@ -11,6 +11,7 @@
 #include "debug/member_list.hpp"
 #include "debug/ring_list.hpp"
 #include "probe/endpoints.hpp"
+#include "probe/examination.hpp"
 #include "probe/other_transport.hpp"
 #include "probe/stream_exchange.hpp"
 #include "text/text_codec.hpp"
@@ -90,6 +91,20 @@ Result<std::vector<std::string>> lines_for(const wire::StreamMessage& answer, co
     return (options.json ? ring_lines : ring_tables)(*rings, std::time(nullptr));
 }
 
+// Returns the advice for a node that has accepted our connection, but has sent no list.
+std::string advice_on_settings(const Contact& contact, const std::error_code& failure) {
+    if (may_answer_pings(stream_answer(failure, true), failure)) {
+        const Evidence pings = examine(contact, "").evidence;
+        if (pings.stream == StreamAnswer::understood || pings.answers_packets == true)
+            return "the node answers pings, so our settings fit; look at its log, and at any proxy in "
+                   "between";
+    }
+    std::string advice = "check --keys-file or --encrypt, and --label and --transport";
+    if (failure == Errc::timed_out)
+        advice += "; a link in between may also drop large packets: check its MTU";
+    return advice;
+}
+
 ExitCode list_members(const MembersOptions& options, asio::io_context& io,
                       const std::vector<SocketAddress>& addresses, const Route& route) {
     Result<std::vector<std::string>> lines = Error{Errc::timed_out, "no answer in time"};
@@ -127,9 +142,8 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
     // Suggest checking the key and the label only if we got a connection, because they cannot make
     // connecting fail.
     if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code)) {
-        advice = "check --keys-file or --encrypt, and --label and --transport";
-        if (why.code == Errc::timed_out)
-            advice += "; a link in between may also drop large packets: check its MTU";
+        const Duration timeout = std::min<Duration>(options.timeout, examination_timeout_max);
+        advice = advice_on_settings({addresses.front(), config, route, timeout}, why.code);
     }
     if (const std::string port = port_advice(addresses.front().port); !port.empty() && !is_answered)
         advice += (advice.empty() ? "" : "; ") + port;

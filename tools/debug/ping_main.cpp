@@ -187,7 +187,7 @@ bool report_cause(const PingOptions& options, const PingTarget& target) {
     const Contact contact{.address = target.via.value_or(target.address),
                           .frame = frame_config(options.security),
                           .route = target.route,
-                          .timeout = std::min<Duration>(options.timeout, 2s)};
+                          .timeout = std::min<Duration>(options.timeout, examination_timeout_max)};
     const auto [evidence, error] = examine(contact, target.via ? "" : target.node);
     const std::string port = port_advice(contact.address.port);
     if (!port.empty() && evidence.stream != StreamAnswer::understood)

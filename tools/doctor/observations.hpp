@@ -63,6 +63,9 @@ struct ObservedTarget {
     std::vector<std::string> failing_addresses = {};
     std::error_code failure = {};  ///< The code of `error`.
     Remedy remedy = Remedy::none;
+    /// Whether the target has answered a ping over TCP, or over UDP, although it gave no list.
+    bool answers_stream_ping = false;
+    bool answers_packets = false;
 };
 
 // A member as the targets list it, by name and address, and what the doctor found out about it.

@@ -1,6 +1,7 @@
 #include "doctor/target_survey.hpp"
 
 #include <algorithm>
+#include <future>
 
 #include "cli/route_options.hpp"
 #include "doctor/other_program.hpp"
@@ -64,7 +65,8 @@ private:
                       .error = reply.error,
                       .lists_members = false,
                       .address = place.address,
-                      .failure = reply.failure};
+                      .failure = reply.failure,
+                      .answers_stream_ping = reply.answers_ping};
         if (!reply.view) return;
         for (const auto& [name, entry] : *reply.view) {
             if (entry.state == NodeState::left) continue;
@@ -88,22 +90,47 @@ private:
         if (target.error.empty()) target.error = place.error;
     }
 
+    // Looks for the reason why targets have accepted our connection, but have listed no members.
     void explain_misunderstandings() {
-        int guesses_left = 3;
-        Tasks tasks;
+        std::vector<ObservedTarget*> unexplained;
         for (ObservedTarget& target : survey_.targets) {
-            if (has_answered(target) || !is_listening(target.answer) ||
-                target.answer == StreamAnswer::too_large || !target.address)
-                continue;
-            if (target.answer != StreamAnswer::understood && guesses_left-- > 0)
-                target.other_transport =
-                    other_transport({*target.address}, options_.frame, options_.route, options_.timeout);
-            if (target.answer == StreamAnswer::other_key)
-                target.remedy = find_remedy(
-                    {*target.address, options_.frame, options_.route, options_.timeout}, target.failure);
-            if (!options_.route.framing) tasks.push_back(recognize(target, {*target.address}));
+            const bool has_reason = target.answer == StreamAnswer::too_large || target.answers_stream_ping;
+            if (!has_answered(target) && is_listening(target.answer) && !has_reason && target.address)
+                unexplained.push_back(&target);
+        }
+        int guesses_left = 3;
+        for (ObservedTarget* target : unexplained) {
+            if (target->answer != StreamAnswer::understood && guesses_left-- > 0)
+                target->other_transport =
+                    other_transport({*target->address}, options_.frame, options_.route, options_.timeout);
+        }
+        try_pings(unexplained);
+        Tasks tasks;
+        for (ObservedTarget* target : unexplained) {
+            const bool is_node = target->answers_stream_ping || target->answers_packets;
+            if (!options_.route.framing && !is_node) tasks.push_back(recognize(*target, {*target->address}));
         }
         run_all(io_, std::move(tasks));
+    }
+
+    // Pings the targets that seem to have another label or key, because an answer rules that out.
+    // An examination blocks, so each has a thread.
+    void try_pings(const std::vector<ObservedTarget*>& targets) {
+        const Duration timeout = std::min<Duration>(options_.timeout, examination_timeout_max);
+        std::vector<std::pair<ObservedTarget*, std::future<Examination>>> examinations;
+        for (ObservedTarget* target : targets) {
+            if (!may_answer_pings(target->answer, target->failure) || !target->other_transport.empty())
+                continue;
+            const Contact contact{*target->address, options_.frame, options_.route, timeout};
+            examinations.emplace_back(
+                target, std::async(std::launch::async, [contact] { return examine(contact, ""); }));
+        }
+        for (auto& [target, examination] : examinations) {
+            const Evidence evidence = examination.get().evidence;
+            target->remedy = evidence.remedy;
+            target->answers_stream_ping = evidence.stream == StreamAnswer::understood;
+            target->answers_packets = evidence.answers_packets == true;
+        }
     }
 
     asio::awaitable<void> recognize(ObservedTarget& target, std::vector<SocketAddress> addresses) {

@@ -70,7 +70,10 @@ StreamAnswer stream_answer(const std::error_code& failure, bool was_connected) {
 Cause cause_of(const Evidence& evidence) {
     if (const Cause cause = cause_in_address(evidence); cause != Cause::none) return cause;
     if (evidence.has_other_name) return Cause::wrong_name;
-    // An answer to a packet proves that the node runs, and has our key and our label.
+    // An answer to a ping proves that the node runs, and has our key and our label.
+    const bool has_failed =
+        evidence.stream != StreamAnswer::understood && evidence.stream != StreamAnswer::too_large;
+    if (evidence.answers_stream_ping && has_failed) return Cause::push_pull_unanswered;
     if (evidence.answers_packets == true && evidence.stream != StreamAnswer::too_large) {
         if (evidence.stream == StreamAnswer::understood) return Cause::none;
         return is_listening(evidence.stream) ? Cause::tcp_unanswered : Cause::tcp_blocked;
@@ -83,7 +86,7 @@ Cause cause_of(const Evidence& evidence) {
             return evidence.answers_packets == false ? unless_members_reach_it(Cause::udp_blocked)
                                                      : Cause::none;
         case StreamAnswer::other_key: return cause_in_key(evidence);
-        case StreamAnswer::closed: return Cause::wrong_label;
+        case StreamAnswer::closed: return unless_members_reach_it(Cause::wrong_label);
         case StreamAnswer::tls_failed: return Cause::tls;
         case StreamAnswer::too_large: return Cause::too_large;
         case StreamAnswer::not_memberlist: return unless_members_reach_it(Cause::other_program);

@@ -59,6 +59,8 @@ struct Evidence {
     StreamAnswer stream = StreamAnswer::none;
     std::error_code stream_failure = {};
     std::optional<bool> answers_packets = {};
+    /// `stream` is the outcome of a push/pull, and the node has answered a ping over TCP.
+    bool answers_stream_ping = false;
     bool has_other_name = false;  ///< The node answers only pings that name no node.
     Remedy remedy = Remedy::none;
 
@@ -98,6 +100,7 @@ enum class Cause : std::uint8_t {
     udp_blocked,
     tcp_blocked,
     tcp_unanswered,
+    push_pull_unanswered,
     /// The node's firewall admits packets only from addresses to which the node has sent some.
     only_answers_pass,
     cut_off_from_here,

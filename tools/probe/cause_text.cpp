@@ -69,6 +69,11 @@ Explanation explain_cause(Cause cause, const std::string& place, const std::stri
             if (cause == Cause::tcp_unanswered) advice += std::string(" ") + mtu_advice;
             return {node + " answers over UDP, but not over TCP: " + error + ".", advice};
         }
+        case Cause::push_pull_unanswered:
+            return {node + " answers pings, but not a request for its members (a push/pull): " + error + ".",
+                    "Our settings fit, so look at its log. It may be too busy, or run a fork of memberlist "
+                    "that expects more in a push/pull. A proxy in between may also cut large answers, or a "
+                    "link may drop large packets: check its MTU."};
         case Cause::other_program:
         case Cause::too_large:
             return {"The program at " + place + " is not a memberlist node: " + error + ".",

@@ -58,6 +58,30 @@ bool answers_packet(const Contact& contact, int tries) {
     return is_answered;
 }
 
+// Looks for a change to our settings that makes the node answer. Tries each change that applies
+// with one ping over TCP. `failure` is why the node's answer could not be read.
+Remedy find_remedy(const Contact& contact, const std::error_code& failure) {
+    if (!contact.frame.keyring || contact.frame.keyring->empty()) return Remedy::none;
+    const auto answers = [](const Contact& changed) {
+        return try_stream(changed, "").evidence.stream == StreamAnswer::understood;
+    };
+    if (failure == Errc::not_encrypted) {
+        Contact lenient = contact;
+        lenient.frame.verify_incoming = false;
+        if (answers(lenient)) return Remedy::accept_plaintext;
+    }
+    const std::string text = to_base64(contact.frame.keyring->keys().front());
+    if (const auto keyring = Keyring::create(as_bytes(text))) {
+        Contact with_text = contact;
+        with_text.frame.keyring = *keyring;
+        if (answers(with_text)) return Remedy::key_as_text;
+    }
+    Contact unlabeled = contact;
+    unlabeled.frame.label.clear();
+    if (!contact.frame.label.empty() && answers(unlabeled)) return Remedy::no_label;
+    return has_hexadecimal_key(contact.frame.keyring->keys()) ? Remedy::convert_key : Remedy::none;
+}
+
 }  // namespace
 
 Examination examine(const Contact& contact, std::string_view name) {
@@ -76,27 +100,10 @@ Examination examine(const Contact& contact, std::string_view name) {
     return result;
 }
 
-Remedy find_remedy(const Contact& contact, const std::error_code& failure) {
-    if (!contact.frame.keyring || contact.frame.keyring->empty()) return Remedy::none;
-    const auto answers = [](const Contact& changed) {
-        return try_stream(changed, "").evidence.stream == StreamAnswer::understood;
-    };
-    if (failure == Errc::not_encrypted) {
-        Contact lenient = contact;
-        lenient.frame.verify_incoming = false;
-        lenient.frame.verify_outgoing = true;
-        if (answers(lenient)) return Remedy::accept_plaintext;
-    }
-    const std::string text = to_base64(contact.frame.keyring->keys().front());
-    if (const auto keyring = Keyring::create(as_bytes(text))) {
-        Contact with_text = contact;
-        with_text.frame.keyring = *keyring;
-        if (answers(with_text)) return Remedy::key_as_text;
-    }
-    Contact unlabeled = contact;
-    unlabeled.frame.label.clear();
-    if (!contact.frame.label.empty() && answers(unlabeled)) return Remedy::no_label;
-    return has_hexadecimal_key(contact.frame.keyring->keys()) ? Remedy::convert_key : Remedy::none;
+bool may_answer_pings(StreamAnswer answer, const std::error_code& failure) {
+    const bool is_unreadable =
+        answer == StreamAnswer::not_memberlist && failure != Errc::unknown_message_type;
+    return answer == StreamAnswer::closed || answer == StreamAnswer::other_key || is_unreadable;
 }
 
 }  // namespace memberlist::tools

@@ -13,6 +13,10 @@
 
 namespace memberlist::tools {
 
+// The tools wait no longer than this for each ping of an examination, because a node with another
+// label lets the ping over UDP time out.
+inline constexpr std::chrono::seconds examination_timeout_max{2};
+
 // A node, and how to talk to it.
 struct Contact {
     SocketAddress address;
@@ -30,8 +34,8 @@ struct Examination {
 // that the node should have, or empty.
 Examination examine(const Contact& contact, std::string_view name);
 
-// Looks for a change to our settings (a Remedy) that makes the node answer. Tries each change that
-// applies with one ping over TCP. `failure` is why the node's answer could not be read.
-Remedy find_remedy(const Contact& contact, const std::error_code& failure);
+// Whether a node whose push/pull has failed in this way is worth examining. A ping is no use if the
+// failure lies below memberlist's messages, or if the answer was that of another program.
+bool may_answer_pings(StreamAnswer answer, const std::error_code& failure);
 
 }  // namespace memberlist::tools

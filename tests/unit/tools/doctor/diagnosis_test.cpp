@@ -106,5 +106,24 @@ TEST_CASE("the doctor says what the port of a failed target usually is", "[tools
     CHECK_THAT(diagnose(seen).at(0).advice, Catch::Contains("usually the WAN port"));
 }
 
+TEST_CASE("a target that answers a ping has neither another label nor another key", "[tools][doctor]") {
+    Observations seen;
+    ObservedTarget& target = seen.targets.emplace_back();
+    target.text = "10.0.0.1";
+    target.answer = GENERATE(StreamAnswer::closed, StreamAnswer::other_key, StreamAnswer::silent,
+                             StreamAnswer::not_memberlist);
+    SECTION("over TCP") {
+        target.answers_stream_ping = true;
+        CHECK_THAT(only_finding(seen).problem, Contains("answers pings, but not a request for its members"));
+    }
+    SECTION("over UDP") {
+        target.answers_packets = true;
+        CHECK_THAT(only_finding(seen).problem, Contains("answers over UDP, but not over TCP"));
+    }
+    const Finding finding = only_finding(seen);
+    CHECK(finding.severity == Severity::error);
+    CHECK_THAT(finding.problem + finding.advice, !Contains("label") && !Contains("key"));
+}
+
 }  // namespace
 }  // namespace memberlist::tools

@@ -82,7 +82,7 @@ TEST_CASE("UDP that is blocked for all members is one finding", "[tools][doctor]
 TEST_CASE("a member that answers others is only unreachable from here", "[tools][doctor]") {
     Observations seen = healthy_cluster({"a", "b", "c"});
     seen.members[1].answers_packets = false;
-    seen.members[1].stream = GENERATE(StreamAnswer::none, StreamAnswer::understood);
+    seen.members[1].stream = GENERATE(StreamAnswer::none, StreamAnswer::understood, StreamAnswer::closed);
     const Finding finding = only_finding(seen);
     CHECK(finding.kind == "unreachable-from-here");
     CHECK(finding.severity == Severity::warning);
