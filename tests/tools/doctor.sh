@@ -150,6 +150,22 @@ check_starved_member() {
     for name in starver starved steady; do stop "$name" KILL; done
 }
 
+# The doctor is paused again and again, for longer than it waits for an answer.
+check_starved_doctor() {
+    start_node prompt memberlist-agent
+    doctor() {
+        "$program" doctor "$@" &
+        local paused=$! starver code=0
+        starve "$paused" >/dev/null 2>&1 & starver=$!
+        wait "$paused" || code=$?
+        kill "$starver" 2>/dev/null || true
+        return "$code"
+    }
+    finds "the doctor's own process stalls" 1 "doctor-stalled" "own process stalled" "${address[prompt]}"
+    doctor() { timeout 60 "$program" doctor "$@"; }
+    stop prompt KILL
+}
+
 check_replaced_members() {
     stop c KILL
     start new "$program" --name new --bind "${address[c]}" --events json --join "${address[b]}"
@@ -355,6 +371,7 @@ case "$part" in
         check_replaced_members
         check_forged_incarnation
         check_starved_member
+        check_starved_doctor
         check_alertmanager
         check_rings
         check_tls

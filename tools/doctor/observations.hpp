@@ -145,6 +145,8 @@ struct Observations {
     /// timeout, so the default is that of Mimir's Helm chart.
     std::int64_t heartbeat_timeout = 600;
     Duration timeout = std::chrono::seconds(2);  ///< How long we waited for each answer.
+    /// The most time that stalls of the doctor's own process can have taken from one question.
+    Duration own_stall = {};
 };
 
 }  // namespace memberlist::tools

@@ -6,7 +6,7 @@
 //
 // While it tests packet sizes and the paths between members, it keeps sending plain pings, and
 // retries connections that timed out. So the diagnosis can tell a slow member, lost packets and a
-// firewall apart.
+// firewall apart. It also measures the stalls of its own process, which look like slow members.
 //
 // If the cluster's transport has no UDP, it asks only over TCP streams, so it tests no paths
 // between members and hears no gossip. probe/packet_socket.hpp says what a packet would cost the

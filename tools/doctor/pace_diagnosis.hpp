@@ -3,7 +3,8 @@
 // Silence shows that something was lost only if the member answered other questions promptly at the
 // same time. Otherwise, the answer may just be late. The other parts of diagnose() call these
 // functions before they blame the network. The finding `slow` names the tests that have no result
-// for this reason.
+// for this reason. A delay that the doctor's own stalls may have caused excuses a silence, too, but
+// is not blamed on the member.
 #pragma once
 
 #include "doctor/diagnosis.hpp"
@@ -31,6 +32,9 @@ bool pace_explains_path(const Observations& seen, const ObservedPath& path);
 // slowness would explain the failure in a cluster with a short probe timeout. Otherwise, returns an
 // empty text.
 std::string doubt_about_paths(const Observations& seen, const std::vector<std::string>& ends);
+
+// Returns the names of the tests that are inconclusive because of a delay that may be the doctor's.
+std::set<std::string> tests_spoiled_by_stall(const Observations& seen);
 
 // Appends a finding for each member that answered late, or was so slow that a test is inconclusive.
 void diagnose_pace(const Observations& seen, std::vector<Finding>& findings);

@@ -9,6 +9,7 @@
 #include "doctor/member_evidence.hpp"
 #include "doctor/pace_diagnosis.hpp"
 #include "doctor/path_diagnosis.hpp"
+#include "doctor/stall_diagnosis.hpp"
 #include "probe/cause_text.hpp"
 
 namespace memberlist::tools {
@@ -212,8 +213,8 @@ std::set<SocketAddress> diagnose_restarts(const Observations& seen, std::vector<
 // firewall, not each member.
 bool is_udp_blocked_for_all(const Observations& seen) {
     const auto answers_packets = [](const ObservedMember& member) { return member.answers_packets; };
-    const auto answers_streams = [](const ObservedMember& member) {
-        return member.stream == StreamAnswer::understood;
+    const auto answers_streams = [&](const ObservedMember& member) {
+        return member.stream == StreamAnswer::understood && !stall_explains_pings(seen, member);
     };
     return std::none_of(seen.members.begin(), seen.members.end(), answers_packets) &&
            std::count_if(seen.members.begin(), seen.members.end(), answers_streams) > 1;
@@ -292,13 +293,13 @@ std::vector<std::string> listed_alive_by(const Observations& seen, const Observe
     return names;
 }
 
-bool cannot_dial_back(const ObservedMember& member) {
-    return member.dials_back == false && !is_unsteady(member);
+bool cannot_dial_back(const Observations& seen, const ObservedMember& member) {
+    return member.dials_back == false && !is_unsteady(member) && !has_stalled(seen);
 }
 
 Finding about_member_without_udp(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
-    if (cannot_dial_back(member))
+    if (cannot_dial_back(seen, member))
         return about(member, Severity::warning, "no-way-back",
                      "answers on our connections, but makes none to us for its packets",
                      "Run the doctor where members can dial it on any port, and with a certificate that they "
@@ -345,7 +346,7 @@ std::vector<std::string> hidden_from_here(const Observations& seen) {
             };
             if (!seen.paths.empty() || std::ranges::none_of(seen.targets, is_here)) return {};
             reaches_target = true;
-        } else if (member.state == NodeState::alive) {
+        } else if (member.state == NodeState::alive && !stall_explains_pings(seen, member)) {
             hidden.push_back(member.name);
             is_refused |= member.stream == StreamAnswer::refused;
         }
@@ -376,15 +377,15 @@ Finding about_hidden_members(const std::vector<std::string>& hidden) {
                 "member's host."};
 }
 
-// Whether the member has failed our test over TCP, and neither `slow` nor `loss` accounts for that.
+// Whether the member has failed our test over TCP, and no delay or loss accounts for that.
 bool fails_over_streams(const Observations& seen, const ObservedMember& member) {
     if (member.stream == StreamAnswer::understood) return false;
-    const bool may_be_late = pace_explains_stream(seen, member);
+    const bool may_be_late = pace_explains_stream(seen, member) || stall_explains(seen, member.stream);
     const bool may_be_lost = has_timed_out(member.stream) && loss_explains_silence(seen, member);
     return !may_be_late && !may_be_lost;
 }
 
-// Whether the member has answered no ping, and `loss` does not account for that.
+// Whether the member has answered no ping, and no loss accounts for that.
 bool fails_pings(const Observations& seen, const ObservedMember& member) {
     return !member.answers_packets && !loss_explains_silence(seen, member);
 }
@@ -398,10 +399,10 @@ void diagnose_members(const Observations& seen, std::vector<Finding>& findings) 
         const ObservedMember& member = seen.members[i];
         const bool exceeds_our_limit = member.stream == StreamAnswer::too_large;
         const bool is_name_from_crash_loop = member.is_other_node && restarting.contains(member.address);
-        if (exceeds_our_limit || is_name_from_crash_loop) continue;
+        if (exceeds_our_limit || is_name_from_crash_loop || stall_explains_pings(seen, member)) continue;
         const bool fails_pings_by_itself = !is_udp_blocked && fails_pings(seen, member);
         const bool has_wrong_address = is_wrong_address(cause_of(evidence_about(seen, i)));
-        if (fails_over_streams(seen, member) || fails_pings_by_itself || cannot_dial_back(member) ||
+        if (fails_over_streams(seen, member) || fails_pings_by_itself || cannot_dial_back(seen, member) ||
             has_wrong_address)
             findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));
     }
