@@ -16,8 +16,8 @@ bool has_stalled(const Observations& seen);
 bool stall_explains(const Observations& seen, StreamAnswer answer);
 
 // Whether the member runs on this host, so that an overload which has stalled us has stalled it,
-// too. A starved Go node handles its packets one by one, and falls many seconds behind, while each
-// connection gets a goroutine and an answer. That looks like a firewall which blocks UDP.
+// too. A starved Go node may answer connections while it answers no packet in time. That looks like
+// a firewall which blocks UDP.
 bool shares_stall(const Observations& seen, const ObservedMember& member);
 
 // Whether the member may have answered no ping only because it shares our stall, or because our

@@ -97,8 +97,8 @@ Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> a
         return explained(
             error, error.message() + "; if the cluster's state is that large, raise limits.state_bytes");
     if (error.code == Errc::not_encrypted)
-        return explained(error,
-                         error.message() + "; this node has an encryption key, the peer seems to have none");
+        return explained(
+            error, error.message() + "; this node has an encryption key, but the peer sends plain text");
     if (error.code == Errc::not_decryptable)
         return explained(error, error.message() + "; the peer encrypts, but this node has no key");
     return error;

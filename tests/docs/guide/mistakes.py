@@ -30,7 +30,7 @@ BRIDGE = "ip address add 172.17.0.1/32 dev lo"  # as on every host that runs con
 CAUSES = {
     "key": r"same encryption key|not share our key|sends plain text|must be base64|this node has (no|an encryption) key",
     "we-lack-key": r"this node has no key|we have none",
-    "they-lack-key": r"peer seems to have none|It has no key, or",
+    "they-lack-key": r"peer sends plain text|It has no key, or",
     "key-text": r"printf %s TEXT \| base64",
     "label": r"same label|different label",
     "hang-up": r"hangs up .* start the first seed of the list",

@@ -61,7 +61,7 @@ TEST_CASE("a join with another label or key says what may differ") {
     CHECK(error_between(plain, with_key(1)) ==
           std::string(failed_join) +
               "encryption is configured but remote state is not encrypted; this node has an encryption key, "
-              "the peer seems to have none");
+              "but the peer sends plain text");
 }
 
 TEST_CASE("a join to a host without a node, or to one that says nothing, says so") {
