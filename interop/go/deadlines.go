@@ -76,8 +76,7 @@ func (n *Node) mayReadPrefaces(m *member) bool {
 	return m.prefaces == prefacesPresumed
 }
 
-// askForGreeting does not decode the greeting. Only release 0.3 greets without reading prefaces,
-// and they cost it little.
+// askForGreeting does not decode the greeting, because each member that greets reads prefaces.
 func (n *Node) askForGreeting(m *member, to memberlist.Address) {
 	if !n.streams.acquire(n.ctx) {
 		return

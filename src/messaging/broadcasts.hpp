@@ -18,8 +18,8 @@ namespace memberlist::messaging {
 
 class Broadcasts {
 public:
-    // How far apart the numbers of our broadcasts in gossip may be. Go programs and releases up to
-    // 0.2 remember a sender's last 1,024 numbers, and drop older broadcasts.
+    // How far apart the numbers of our broadcasts in gossip may be. Go programs remember a
+    // sender's last 1,024 numbers, and drop older broadcasts.
     static constexpr std::uint64_t numbers_under_way = 1'000;
     static constexpr std::size_t owed_packets = 3;
 

@@ -163,7 +163,7 @@ Link::RetryDecision Link::on_closed(TimePoint now, std::error_code why) {
 
 // The member has closed the connection without a greeting, as Go does. If the member has greeted us
 // before, we need more acked pings to conclude that it keeps no connections: it is more likely at
-// its limit of streams than rolled back to a release without connections.
+// its limit of streams than replaced by a Go member.
 Link::RetryDecision Link::on_hung_up(TimePoint now) {
     const unsigned acks_needed = member_.boot_id() != 0 ? 4 : 1;
     if (member_.lacks_connections() || acks_ >= acks_needed) {

@@ -452,7 +452,7 @@ void add_consul(Corpora& corpora) {
 
 void add_frames(Corpora& corpora) {
     using namespace messaging;
-    corpora.add("messaging", "greeting", encode_frame(Greeting{1, 2, "b"}));
+    corpora.add("messaging", "greeting", encode_frame(Greeting{1, marked_boot_id(2), "b"}));
     corpora.add("messaging", "preface", encode_preface({"b", "a", 20, Duration(9)}));
     corpora.add("messaging", "confirmation", encode_frame(Confirmation{{1, 2}, Bytes{0}}));
     TopicEnvelope envelope{.topic = "t", .sender = "b", .number = 5, .key = {}, .payload = as_bytes("hi")};
@@ -465,8 +465,8 @@ void add_frames(Corpora& corpora) {
                     encode_frame(
                         Batch{{1, 2}, 3, {{1, {}, message}, {2, Duration(9), message}, {3, {}, broadcast}}}));
         const std::vector<Record> records{{1, {}, message, Duration(9)}, {2, {}, message, {}, 0, 5}};
-        corpora.add("messaging", "extended_batch_of_kind_" + std::to_string(role),
-                    encode_frame(Batch{{1, 2}, 3, records, Dialect::extended}));
+        corpora.add("messaging", "piece_of_kind_" + std::to_string(role),
+                    encode_frame(Batch{{1, 2}, 3, records}));
     }
 }
 
@@ -520,8 +520,7 @@ void add_codec_messages(Corpora& corpora) {
     add("broadcast", messaging::encode_topic_envelope({"t", "a", 9, "k", {}}));
     add("preface", messaging::encode_preface({"a", "b", 20, Duration(5)}));
     add("number", messaging::encode_number_message({"a", 3}));
-    add("dialer", concat({golden::label_header, wire::keep_request,
-                          batch_of({{1, Duration(1), failure}}, messaging::Dialect::basic),
+    add("dialer", concat({golden::label_header, wire::keep_request, batch_of({{1, Duration(1), failure}}),
                           piece_of(news, 0, 40), piece_of(news, 40, news.size())}));
     add("acceptor", concat({greeting_of_b(), confirmation_of({0, 8}), golden::push_pull_compressed}));
 }

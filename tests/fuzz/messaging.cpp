@@ -9,15 +9,15 @@ namespace {
 
 using namespace messaging;
 
-// Makes `frame` an answer to `last`.
-Bytes answering(const Bytes& last, BytesView frame, bool is_extended = false) {
+// Makes `frame` an answer to `last`. A batch inverts the token that it returns.
+Bytes answering(const Bytes& last, BytesView frame, bool is_batch = false) {
     Bytes answer = to_bytes(frame);
     for (std::size_t i = 0; i < std::min<std::size_t>(8, answer.size()); ++i)
-        answer[i] = static_cast<std::uint8_t>(is_extended ? ~last[8 + i] : last[8 + i]);
+        answer[i] = static_cast<std::uint8_t>(is_batch ? ~last[8 + i] : last[8 + i]);
     return answer;
 }
 
-void check_node(BytesView frame, const std::optional<Batch>& batch, bool is_extended) {
+void check_node(BytesView frame, const std::optional<Batch>& batch) {
     static const Config config = [] {
         Config named;
         named.name = "a";
@@ -38,13 +38,13 @@ void check_node(BytesView frame, const std::optional<Batch>& batch, bool is_exte
     const StreamId accepted{100};
     node.inbox().on_frame(now, accepted, {}, {});
     take_turn();
-    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame, is_extended));
+    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame, true));
     take_turn();
     const std::size_t handled = host.messages + host.requests.size();
     const bool is_valid =
         batch && std::ranges::all_of(batch->records, [](const Record& any) { return any.bytes_before == 0; });
     FUZZ_CHECK(is_valid == (host.closed == 0));
-    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame, is_extended));
+    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame, true));
     take_turn();
     FUZZ_CHECK(host.messages + host.requests.size() == handled);
 
@@ -54,8 +54,7 @@ void check_node(BytesView frame, const std::optional<Batch>& batch, bool is_exte
     node.send(now, {.to = peer, .message = {1}, .mode = SendMode::stream, .operation = OpId{1}});
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, {});
-    node.outbox().on_frame(now, StreamId{host.streams},
-                           encode_frame(Greeting{1, is_extended ? extended_boot_id(1) : 1, "b"}));
+    node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, marked_boot_id(1), "b"}));
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, answering(host.last_frame, frame));
     take_turn();
@@ -72,11 +71,9 @@ void fuzz_one(BytesView input) {
     if (const auto confirmed = decode_confirmation(input))
         FUZZ_CHECK(are_equal(encode_frame(*confirmed), input));
     const std::uint64_t token = decode_confirmation(input).value_or(Confirmation{}).tokens.returned;
-    for (const bool is_extended : {false, true}) {
-        const auto batch = decode_batch(input, is_extended ? ~token : token);
-        if (batch) FUZZ_CHECK(are_equal(encode_frame(*batch), input));
-        check_node(input, batch, is_extended);
-    }
+    const auto batch = decode_batch(input, ~token);
+    if (batch) FUZZ_CHECK(are_equal(encode_frame(*batch), input));
+    check_node(input, batch);
 }
 
 }  // namespace memberlist::fuzz

@@ -26,6 +26,8 @@ NOT_REPEATED = b"\x80" + bytes(7)
 NO_DEADLINE = bytes(8)
 HANDLED, WAITING, PIECE_ARRIVED = 0, 7, 8
 PEER_RUN = 11
+FORMAT_MARK = b"ML2"
+WHOLE = NO_DEADLINE + bytes(8)  # no bytes before and after
 
 
 def be(number, size=8):
@@ -61,6 +63,10 @@ def digest(*runs_plus_versions):
 
 def frame(payload):
     return FRAME + b"\xce" + be(len(payload), 4) + payload
+
+
+def inverted(token):
+    return bytes(byte ^ 0xFF for byte in token)
 
 
 def next_frame(stream):
@@ -129,13 +135,13 @@ class Peer:
         if incoming.read(len(OPENING)) != OPENING:
             return
         token = 100
-        outgoing.write(frame(be(PEER_RUN) + be(token) + b"p"))
-        while (batch := next_frame(incoming)).startswith(be(token)):
+        outgoing.write(frame(be(PEER_RUN, 5) + FORMAT_MARK + be(token) + b"p"))
+        while (batch := next_frame(incoming)).startswith(inverted(be(token))):
             rest, count = batch[24:], 0
             while rest:
-                end = 20 + int.from_bytes(rest[16:20], "big")
-                self.records.append((batch[16:24], rest[:8], rest[8:16], rest[20:end]))
-                self.on_envelope(rest[20:end])
+                end = 36 + int.from_bytes(rest[16:20], "big")
+                self.records.append((batch[16:24], rest[:8], rest[8:16], rest[36:end]))
+                self.on_envelope(rest[36:end])
                 rest, count = rest[end:], count + 1
             token += 1
             outgoing.write(frame(batch[8:16] + be(token) + bytes(count)))
@@ -215,9 +221,9 @@ def check_connection_bytes(peer):
             runs.add((run, name))
             for number in numbers:
                 data = envelope(MESSAGE, 0, b"record %d" % number, b"notes")
-                link.sendall(frame(token + be(50 + number) + be(9) + be(number) + NOT_REPEATED + be(len(data), 4) + data))
+                link.sendall(frame(inverted(token) + be(50 + number) + be(9) + be(number) + NOT_REPEATED + be(len(data), 4) + WHOLE + data))
                 echoed, token, verdict = struct.unpack(">Q8sB", next_frame(incoming))
-                expect("a confirmation", (echoed, verdict), (50 + number, 0))
+                expect("a confirmation", (echoed, verdict in (HANDLED, WAITING)), (50 + number, True))
     expect("both greetings have one run and the name", [name for _, name in runs], [b"a"])
 
     def delivered():
@@ -245,10 +251,10 @@ def check_addressees_and_pieces(peer):
     with socket.create_connection(peer.agent_address, PATIENCE_SECONDS) as link, link.makefile("rb") as incoming:
         link.sendall(OPENING)
         run, token, _ = struct.unpack("8s8s1s", next_frame(incoming))
-        expect("a run that offers the extensions", run[-3:], b"ML2")
+        expect("the mark of the format", run[-3:], FORMAT_MARK)
         for begin, end, verdicts in [(0, 30, {PIECE_ARRIVED}), (30, len(data), {HANDLED, WAITING})]:
             record = be(1) + NOT_REPEATED + be(end - begin, 4) + NO_DEADLINE + be(begin, 4) + be(len(data) - end, 4)
-            link.sendall(frame(bytes(byte ^ 0xFF for byte in token) + be(60) + be(10) + record + data[begin:end]))
+            link.sendall(frame(inverted(token) + be(60) + be(10) + record + data[begin:end]))
             _, token, verdict = struct.unpack(">Q8sB", next_frame(incoming))
             expect("the verdict on a piece", verdict in verdicts, True)
     peer.agent.wait_for("topic", topic="extended", payload="in pieces")

@@ -95,9 +95,8 @@ inline Bytes on_topic(std::string_view topic, BytesView payload = {}, messaging:
     return messaging::encode_topic_envelope({topic, "a", {}, {}, payload, part});
 }
 
-inline Bytes batch_of(std::vector<messaging::Record> records,
-                      messaging::Dialect dialect = messaging::Dialect::extended) {
-    return in_stream(messaging::encode_frame(messaging::Batch{{1, 2}, 77, std::move(records), dialect}));
+inline Bytes batch_of(std::vector<messaging::Record> records) {
+    return in_stream(messaging::encode_frame(messaging::Batch{{1, 2}, 77, std::move(records)}));
 }
 
 // A batch with the bytes of `envelope` from `begin` to `end`.
@@ -105,7 +104,9 @@ inline Bytes piece_of(BytesView envelope, std::size_t begin, std::size_t end, st
     return batch_of({{number, {}, envelope.subspan(begin, end - begin), {}, begin, envelope.size() - end}});
 }
 
-inline Bytes greeting_of_b() { return in_stream(messaging::encode_frame(messaging::Greeting{1, 5, "b"})); }
+inline Bytes greeting_of_b() {
+    return in_stream(messaging::encode_frame(messaging::Greeting{1, messaging::marked_boot_id(0), "b"}));
+}
 
 inline Bytes confirmation_of(const Bytes& verdicts) {
     return in_stream(messaging::encode_frame(messaging::Confirmation{{2, 3}, verdicts}));

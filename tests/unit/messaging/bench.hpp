@@ -42,7 +42,7 @@ struct Bench {
     }
 
     // These act on the newest stream.
-    void greet(std::uint64_t boot_id = extended_boot_id(1)) {
+    void greet(std::uint64_t boot_id = marked_boot_id(1)) {
         take_turn();
         node.outbox().on_frame(now, StreamId{host.streams}, {});
         node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, boot_id, "b"}));
@@ -69,11 +69,10 @@ struct Bench {
         node.flush(now, host);
     }
     // Returns no status codes if no confirmation follows at once.
-    Bytes receive_extended(const std::vector<Record>& records) {
+    Bytes receive_next(const std::vector<Record>& records) {
         const Tokens tokens{decode_confirmation(host.last_frame).value().tokens.fresh, 1};
         host.last_frame.clear();
-        node.inbox().on_frame(now, StreamId{host.streams}, {},
-                              encode_frame(Batch{tokens, 7, records, Dialect::extended}));
+        node.inbox().on_frame(now, StreamId{host.streams}, {}, encode_frame(Batch{tokens, 7, records}));
         return flush_verdicts();
     }
     Bytes flush_verdicts() {

@@ -1,4 +1,5 @@
 // What the two ends of a connection do with peers that a cluster of our nodes does not have.
+#include "memberlist/encoding.hpp"
 #include "unit/messaging/bench.hpp"
 
 namespace memberlist::messaging::connection_test {
@@ -9,12 +10,19 @@ TEST_CASE_METHOD(Bench, "a batch that does not return our token is not delivered
     CHECK(host.closed == 1);
 }
 
-TEST_CASE_METHOD(Bench, "slow handlers confirm a batch in part, and what comes again is skipped") {
+TEST_CASE("a batch returns its token with all bits inverted") {
+    const Bytes frame = encode_frame(Batch{{5, 1}, 7, {}});
+    CHECK(to_hex(BytesView(frame).first(8)) == "fffffffffffffffa");
+    CHECK(decode_batch(frame, 5));
+    CHECK_FALSE(decode_batch(frame, ~std::uint64_t{5}));
+}
+
+TEST_CASE_METHOD(Bench, "slow handlers confirm a message as waiting, and what comes again is skipped") {
     const std::vector<Record> records{{1, {}, message}, {2, {}, message}, {3, {}, message}};
     handler_time = 1s;
-    CHECK(receive(records).size() == 2);
+    CHECK(receive(records) == Bytes{0, 0, 7});
     handler_time = 0s;
-    CHECK(receive(records).size() == 3);
+    CHECK(receive(records) == Bytes{0, 0, 0});
     CHECK(host.messages == 3);
 }
 
@@ -57,7 +65,8 @@ TEST_CASE_METHOD(Bench, "more members than streams take turns") {
     settle();
     for (std::uint64_t i = 1; i <= count; ++i) {
         node.outbox().on_frame(now, StreamId{i}, {});
-        node.outbox().on_frame(now, StreamId{i}, encode_frame(Greeting{1, 1, std::to_string(i)}));
+        node.outbox().on_frame(now, StreamId{i},
+                               encode_frame(Greeting{1, marked_boot_id(1), std::to_string(i)}));
         settle();
         const Tokens tokens{decode_batch(host.last_frame, 1).value().tokens.fresh, 1};
         node.outbox().on_frame(now, StreamId{i}, encode_frame(Confirmation{tokens, Bytes{0}}));
@@ -102,7 +111,8 @@ TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches its
         take_turn();
         host.last_frame.clear();
         node.outbox().on_frame(now, StreamId{host.streams}, {});
-        node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, boot_id, "b"}));
+        node.outbox().on_frame(now, StreamId{host.streams},
+                               encode_frame(Greeting{1, marked_boot_id(boot_id << 24), "b"}));
         take_turn();
         return decode_batch(host.last_frame, 1).value_or(Batch{}).records.size();
     };
@@ -118,13 +128,12 @@ TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches its
     CHECK(records_for(GENERATE(1U, 2U)) == 1);
 }
 
-TEST_CASE_METHOD(Bench, "only callers that understand it are told that we are leaving") {
+TEST_CASE_METHOD(Bench, "a caller is told that we are leaving") {
     node.begin_drain(now, now + 1s, now + 1s);
-    const std::uint64_t call = GENERATE(1U, 2U);
-    UserMessage packet{envelope({CallPart::request, call}), {}};
+    UserMessage packet{envelope({CallPart::request, 2}), {}};
     CHECK(node.receiver().on_message(now, packet) == StatusCode::leaving);
     take_turn();
-    CHECK(host.packets == call - 1);
+    CHECK(host.packets == 1);
 }
 
 TEST_CASE("a receiver that fills the quota does not block the others") {

@@ -139,7 +139,6 @@ TEST_CASE_METHOD(Bench, "a one-shot stream is wanted until the deadline that its
 }
 
 TEST_CASE_METHOD(Bench, "only a member that has shown that it reads prefaces gets them") {
-    const bool is_extended = GENERATE(false, true);
     const auto ask = [&](OpId id) {
         REQUIRE(node.request(now, {.to = member("b"),
                                    .message = envelope({CallPart::request, 1}),
@@ -151,12 +150,12 @@ TEST_CASE_METHOD(Bench, "only a member that has shown that it reads prefaces get
         return decode_preface(host.last_preface).value_or(Preface{});
     };
     CHECK(ask(OpId{1}).addressee.empty());
-    greet(is_extended ? extended_boot_id(1) : 1);
+    greet();
     const Preface preface = ask(OpId{2});
-    CHECK(preface.addressee == (is_extended ? "b" : ""));
-    CHECK(preface.time_left.value_or(0s) == (is_extended ? 3s : 0s));
+    CHECK(preface.addressee == "b");
+    CHECK(preface.time_left.value_or(0s) == 3s);
     CHECK(stats().requests_open == 2);
-    if (is_extended) CHECK(decode_topic_envelope(host.last_preface).value().part.role == CallPart::reply);
+    CHECK(decode_topic_envelope(host.last_preface).value().part.role == CallPart::reply);
 }
 
 TEST_CASE_METHOD(Bench, "a silent connection is dialed again, with growing patience, and then given up") {
@@ -225,14 +224,11 @@ TEST_CASE_METHOD(Bench, "pieces begin anew on each connection, but not forever")
     CHECK(host.finished == std::vector{make_error_code(Errc::stream_closed)});
 }
 
-TEST_CASE_METHOD(Bench, "release 0.3 gets a large message whole") {
-    send(Bytes(1 << 20));
+TEST_CASE_METHOD(Bench, "a greeting without the mark of the format gets no batch") {
+    send(message);
     greet(1);
-    CHECK(batch().dialect == Dialect::basic);
-    CHECK(batch().records.at(0).envelope.size() == 1 << 20);
-    now += 20s;
-    take_turn();
-    CHECK(host.closed == 0);
+    CHECK_FALSE(decode_batch(host.last_frame, 1));
+    CHECK(host.closed == 1);
 }
 
 TEST_CASE_METHOD(Bench, "a send outlasts a full queue and a long wait for its handler") {

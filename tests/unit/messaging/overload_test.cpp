@@ -84,7 +84,7 @@ TEST_CASE_METHOD(Bench, "a preface says nothing about the packet of another send
 TEST_CASE_METHOD(Bench, "a repeat brings the deadline that its packet lacked") {
     receive_request(2, std::nullopt);
     accept();
-    receive_extended({{1, 1ms, envelope({CallPart::request, 2}), 1s}});
+    receive_next({{1, 1ms, envelope({CallPart::request, 2}), 1s}});
     now += 1s;
     take_turn();
     CHECK(host.requests.empty());
@@ -104,12 +104,12 @@ TEST_CASE("a sender that fills the queue of deliveries does not block the others
 
 TEST_CASE_METHOD(Bench, "a batch is confirmed only after its handlers, and outlives its connection") {
     accept();
-    CHECK(receive_extended({{1, {}, message}, {2, {}, message}}).empty());
+    CHECK(receive_next({{1, {}, message}, {2, {}, message}}).empty());
     node.deliver_next(now);
     CHECK(flush_verdicts().empty());
-    now += Inbox::confirm_extended_within;
+    now += Inbox::confirm_within;
     CHECK(flush_verdicts() == Bytes{0, 7});
-    CHECK(receive_extended({{2, {}, {}}}).empty());
+    CHECK(receive_next({{2, {}, {}}}).empty());
     node.inbox().on_closed(StreamId{1});
     take_turn();
     CHECK(host.messages == 2);
@@ -119,10 +119,10 @@ TEST_CASE_METHOD(Bench, "a message on a connection waits at its sender while the
     Bytes large = message;
     large.resize(600'000);
     accept();
-    receive_extended({{1, {}, large}, {2, {}, large}, {3, {}, message}});
+    receive_next({{1, {}, large}, {2, {}, large}, {3, {}, message}});
     take_turn();
     CHECK(flush_verdicts() == Bytes{0, 9});
-    receive_extended({{2, {}, large}, {3, {}, message}});
+    receive_next({{2, {}, large}, {3, {}, message}});
     take_turn();
     CHECK(host.messages == 3);
 }
@@ -130,9 +130,9 @@ TEST_CASE_METHOD(Bench, "a message on a connection waits at its sender while the
 TEST_CASE_METHOD(Bench, "pieces must fit together") {
     const BytesView whole = message;
     accept();
-    CHECK(receive_extended({{1, {}, whole.first(5), {}, 0, whole.size() - 5}}) == Bytes{8});
+    CHECK(receive_next({{1, {}, whole.first(5), {}, 0, whole.size() - 5}}) == Bytes{8});
     const std::size_t offset = GENERATE(5U, 6U);
-    receive_extended({{1, {}, whole.subspan(offset), {}, offset, 0}});
+    receive_next({{1, {}, whole.subspan(offset), {}, offset, 0}});
     take_turn();
     CHECK(host.messages == 6 - offset);
     CHECK(host.closed == offset - 5);
@@ -141,11 +141,11 @@ TEST_CASE_METHOD(Bench, "pieces must fit together") {
 TEST_CASE_METHOD(Bench, "the room for pieces is bounded, and returns when a message is given up") {
     const Record first{1, {}, message, {}, 0, 600'000};
     accept();
-    CHECK(receive_extended({first}) == Bytes{8});
+    CHECK(receive_next({first}) == Bytes{8});
     const bool is_given_up = GENERATE(false, true);
-    if (is_given_up) receive_extended({});
+    if (is_given_up) receive_next({});
     accept();
-    CHECK(receive_extended({first}).at(0) == (is_given_up ? 8 : 9));
+    CHECK(receive_next({first}).at(0) == (is_given_up ? 8 : 9));
 }
 
 TEST_CASE_METHOD(Bench, "a request for the former node at our address is not handled") {
@@ -162,7 +162,7 @@ TEST_CASE_METHOD(Bench, "a request past its deadline is not handled, answered or
     take_turn();
     CHECK(node.next_deadline() == now + 1s);
     accept();
-    receive_extended({{1, {}, envelope({CallPart::request, 4}), 1s}});
+    receive_next({{1, {}, envelope({CallPart::request, 4}), 1s}});
     node.begin_drain(now, now + 1h, now + 1h);
     CHECK_FALSE(node.is_drained(now));
     CHECK(stats().requests_unanswered == 2);

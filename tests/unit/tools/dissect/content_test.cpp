@@ -160,7 +160,7 @@ TEST_CASE("content beyond the budget is counted", "[tools][content]") {
 
 TEST_CASE("frames are told apart by their form and position", "[tools][content]") {
     CHECK(of_stream(wire::keep_request) == "\n  keep-request");
-    CHECK(of_stream(greeting_of_b(), StreamPosition::answer) == "\n  greeting Node=\"b\" BootId=5");
+    CHECK(of_stream(greeting_of_b(), StreamPosition::answer) == "\n  greeting Node=\"b\" BootId=5065778");
     CHECK(of_stream(confirmation_of({0, 9, 0})) == "\n  confirmation accepted=2 full=1");
     CHECK(of_stream(batch_of({})) == "\n  batch Channel=77");
     CHECK_THAT(of_stream(confirmation_of({0}), StreamPosition::unknown), Contains("(a guess)"));
@@ -169,9 +169,7 @@ TEST_CASE("frames are told apart by their form and position", "[tools][content]"
     const Bytes message = on_topic("t");
     std::vector<messaging::Record> records;
     for (std::uint64_t number = 1; number <= 60; ++number) records.push_back({number, {}, message});
-    for (const auto dialect : {messaging::Dialect::basic, messaging::Dialect::extended})
-        CHECK_THAT(of_stream(batch_of(records, dialect)),
-                   Contains("Number=60 Bytes=20\n      message Topic=\"t\""));
+    CHECK_THAT(of_stream(batch_of(records)), Contains("Number=60 Bytes=20\n      message Topic=\"t\""));
 }
 
 TEST_CASE("a message in pieces is decoded with its last piece, if all have come", "[tools][content]") {
