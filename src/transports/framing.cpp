@@ -36,7 +36,8 @@ Result<Digest> md5_of(BytesView bytes) {
     // never freed, which keeps it usable after OpenSSL's cleanup.
     static const EVP_MD* const md5 = [] {
         const TlsUse use;
-        return use ? EVP_MD_fetch(nullptr, "MD5", nullptr) : nullptr;
+        // The sum protects nothing, so it may come from outside the FIPS provider (property(7)).
+        return use ? EVP_MD_fetch(nullptr, "MD5", "-fips") : nullptr;
     }();
     Digest digest{};
     if (md5 != nullptr && EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, md5, nullptr) == 1)

@@ -37,6 +37,12 @@ expect "without AES-GCM, a node with a key does not start" 1 "OpenSSL cannot enc
     "$program" --bind 127.0.0.1:0 --encrypt "$key"
 expect "nor does a debug tool" 2 "OpenSSL cannot encrypt" "$codec" decode 00 --key "$key"
 
+checksums=127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).2:7946
+start guest "$program" --name guest --bind "$checksums" --transport dskit --events json
+expect "dskit's packets have their MD5, which is only a checksum" 0 "ack" \
+    "${program%/*}/memberlist-debug-ping" "$checksums" --transport dskit -c 1 -W 60 --json
+stop guest KILL
+
 rpc=127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).1:7373
 start a "$program" --serf --name a --bind 127.0.0.1:0 --events json --rpc "$rpc" --rpc-auth hunter2
 for wrong in hunter3 hunter hunter22; do
