@@ -10,4 +10,8 @@ bool is_in_executable();
 // ELF, it then runs after the destructors of all the library's globals. Call this only once.
 [[nodiscard]] bool at_exit_or_unload(void (*handler)());
 
+// As at_exit_or_unload(), but on systems with ELF, exit() runs `handler` only after all exit
+// handlers and the destructors of the program's globals. Call only one of the two, and only once.
+[[nodiscard]] bool after_exit_handlers(void (*handler)());
+
 }  // namespace memberlist::os

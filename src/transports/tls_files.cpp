@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <type_traits>
 #include <vector>
 
 #include "files/saved_text.hpp"
@@ -114,9 +115,11 @@ void note_expiry(const Certificate& certificate, TlsCredentials& credentials) {
     credentials.warn_from = std::min(credentials.warn_from, end - notice);
 }
 
+using CheckedCertificate = std::conditional_t<(OPENSSL_VERSION_MAJOR >= 4), const X509, X509>;
+
 // Chooses issuers as Go does: key ids and serial numbers are hints, and the signature decides.
 // OpenSSL verifies the chosen chain afterwards.
-int is_issued_by(X509_STORE_CTX*, X509* certificate, X509* issuer) {
+int is_issued_by(X509_STORE_CTX*, CheckedCertificate* certificate, CheckedCertificate* issuer) {
     if (X509_NAME_cmp(X509_get_issuer_name(certificate), X509_get_subject_name(issuer)) != 0) return 0;
     const ASN1_OCTET_STRING* const wanted = X509_get0_authority_key_id(certificate);
     const ASN1_OCTET_STRING* const offered = X509_get0_subject_key_id(issuer);
@@ -222,9 +225,9 @@ std::string use_chain(SSL_CTX* context, const std::vector<Certificate>& chain, T
     if (chain.empty() || SSL_CTX_use_certificate(context, chain.front().get()) != 1)
         return "holds no usable certificate in PEM format" + openssl_reason();
     X509* const own = chain.front().get();
-    if (X509_cmp_current_time(X509_get0_notAfter(own)) <= 0) return "has expired";
-    if (X509_cmp_current_time(X509_get0_notBefore(own)) >= 0)
-        credentials.flaw = "our TLS certificate is not valid yet";
+    const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    if (end_of(chain.front()) <= now) return "has expired";
+    if (time_of(X509_get0_notBefore(own)) > now) credentials.flaw = "our TLS certificate is not valid yet";
     for (const Certificate& link : chain) {
         if (link.get() != own && SSL_CTX_ctrl(context, SSL_CTRL_CHAIN_CERT, 1, link.get()) != 1)
             return "holds an unusable intermediate certificate" + openssl_reason();

@@ -23,6 +23,8 @@ bool is_libcrypto_alive() { return OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CRYPTO_
 // that TLS works as long as possible. But OpenSSL would call such a handler even after a plugin was
 // unloaded. A library therefore uses an ordinary exit handler, which runs earlier than OpenSSL's
 // because it is registered later.
+//
+// OpenSSL 4 cleans up only if the program asks for it, and then after all exit handlers.
 bool watch_cleanup() {
     static std::atomic<bool> is_watched = false;
     if (is_watched || is_watched.exchange(true)) return true;
@@ -30,7 +32,11 @@ bool watch_cleanup() {
     // tell why.
     std::ignore = OPENSSL_init_ssl(0, nullptr);
     const auto close = [] { tls_gate.close(); };
+#if OPENSSL_VERSION_MAJOR >= 4
+    is_watched = os::after_exit_handlers(close);
+#else
     is_watched = os::is_in_executable() ? OPENSSL_atexit(close) == 1 : os::at_exit_or_unload(close);
+#endif
     return is_watched;
 }
 

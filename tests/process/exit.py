@@ -67,7 +67,10 @@ def check(program: str, way: str, environment: dict[str, str], peer_output: Path
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if host.returncode != OWN_EXIT_CODE:
         raise processes.Failed(f"it ends with {host.returncode}:\n{host.stdout[-3000:]}")
-    if way == "late":
+    if "this OpenSSL lasts" in host.stdout:
+        if "started" not in host.stdout:
+            raise processes.Failed(f"a node is refused although OpenSSL has not cleaned up:\n{host.stdout}")
+    elif way == "late":
         if "refused: " not in host.stdout or "OpenSSL" not in host.stdout:
             raise processes.Failed(f"a node after the cleanup is not refused with a reason:\n{host.stdout}")
     elif way in ("constructor", "openssl-first") or (way != "running" and not environment["KIND"].endswith("tls")):

@@ -32,8 +32,9 @@ bool kind_is(std::string_view kind) { return setting("KIND") == kind; }
 bool uses_consul() { return kind_is("http") || kind_is("https"); }
 bool uses_serf() { return kind_is("serf") || uses_consul(); }
 bool gossips_over_tls() { return kind_is("tls") || kind_is("dskit-tls"); }
+constexpr bool openssl_cleans_up = OPENSSL_VERSION_MAJOR < 4;
 // OpenSSL cleans up before the destructors of older globals, unless the program started it first.
-bool outlives_tls() { return !way_is("constructor") && !way_is("openssl-first"); }
+bool outlives_tls() { return openssl_cleans_up && !way_is("constructor") && !way_is("openssl-first"); }
 
 void say(const std::string& line) {
     std::printf("%s\n", line.c_str());
@@ -71,6 +72,7 @@ public:
     ~Service() {
         if (way_is("late")) {
             const auto started = start();
+            if (!openssl_cleans_up) say("this OpenSSL lasts");
             say(started ? "started" : "refused: " + started.error().message());
         } else if (node_) {
             work_on();

@@ -59,4 +59,13 @@ bool at_exit_or_unload(void (*handler)()) {
     return std::atexit(run_unless_unloading) == 0;
 }
 
+bool after_exit_handlers(void (*handler)()) {
+#ifdef __ELF__
+    exit_handler = handler;
+    return true;
+#else
+    return at_exit_or_unload(handler);
+#endif
+}
+
 }  // namespace memberlist::os

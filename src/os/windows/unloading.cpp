@@ -19,4 +19,6 @@ bool is_in_executable() {
 
 bool at_exit_or_unload(void (*handler)()) { return std::atexit(handler) == 0; }
 
+bool after_exit_handlers(void (*handler)()) { return at_exit_or_unload(handler); }
+
 }  // namespace memberlist::os
