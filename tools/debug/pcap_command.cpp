@@ -8,7 +8,9 @@
 #include "debug/codec_name.hpp"
 #include "debug/pair_report.hpp"
 #include "dissect/arrival_printer.hpp"
+#include "files/small_file.hpp"
 #include "probe/hexadecimal_key.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::tools {
 
@@ -66,6 +68,14 @@ void print_totals(const ArrivalPrinter& printer, const CaptureTraffic& traffic) 
 }
 
 ExitCode decode_capture(const PcapOptions& options) {
+    // The error about a missing file would repeat the key.
+    const auto is_key = [](const std::string& path) {
+        return has_form_of_key(path) && is_missing_file(path);
+    };
+    if (std::ranges::any_of(options.files, is_key)) {
+        complain(codec_name, "a key stands among the capture files; give each key its own --key");
+        return ExitCode::usage;
+    }
     CaptureFiles files(options.files);
     if (!files.has_capture()) {
         print_problems(files);

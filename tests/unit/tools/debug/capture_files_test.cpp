@@ -98,6 +98,14 @@ TEST_CASE_METHOD(Files, "a stream and a packet that span two files are put toget
     CHECK_THAT(all.out, Contains("1 packet of 21 bytes, 1 stream of 64 bytes, 0 of them broken\n"));
 }
 
+TEST_CASE_METHOD(Files, "a key among the files is refused, and not repeated", "[tools][pcap]") {
+    add("cap", capture_of({{1, ack(1)}}));
+    arguments.emplace_back("AAECAwQFBgcICQoLDA0ODw==");
+    const ToolRun refused = run();
+    CHECK(refused.code == 2);
+    CHECK_THAT(refused.err, Contains("a key stands among") && !Contains("AAECAw"));
+}
+
 TEST_CASE_METHOD(Files, "files that overlap in time are merged, without their copies", "[tools][pcap]") {
     add("bridge", capture_of({{1, ack(1)}, {3, ack(3)}, {4, ack(4)}}));
     add("uplink", capture_of({{2, ack(2)}, {3, ack(3)}, {5, ack(5)}}));
