@@ -59,7 +59,7 @@ expect_in_time "a node that does not use its key yet is not said to lack it" 2 "
 expect_in_time "nor does ping say so" 1 "has our key, but sends plain text" \
     "$1/memberlist-debug-ping" -c 1 --tcp "${address[d]}" --encrypt "$key"
 expect_in_time "nor memberlist-debug-members" 1 "sends plain text" "$1/memberlist-debug-members" "${address[d]}" --encrypt "$key"
-expect_in_time "that node does not have every key" 2 "sends plain text, whereas we have a key" \
+expect_in_time "a wrong key shows before it is used" 2 "sends plain text, and has another key" \
     "${doctor[@]}" "${address[d]}" --encrypt "$other"
 expect "the details call that partial" 0 '"encryption":"partial"' "$program" details --json --control "$dir/c.sock"
 refuses "a socket that does not exist" "cannot connect" "none.sock" doctor --control "$dir/none.sock"

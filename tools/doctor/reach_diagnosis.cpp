@@ -90,6 +90,10 @@ Finding about_key(const ObservedMember& member, Cause cause, const Witnesses& wi
         return about(member, Severity::warning, "key",
                      predicate + ", and answers " + shown(witnesses.answered), std::move(advice));
     };
+    if (cause == Cause::sends_plaintext && !witnesses.unanswered.empty())
+        return finding("sends plain text, and does not answer " + shown(witnesses.unanswered),
+                       "If it has lost the cluster's key, install that. If it has the key, remove "
+                       "--verify-outgoing false, because the others no longer accept plain text.");
     if (cause == Cause::sends_plaintext)
         return finding(
             "sends plain text",

@@ -35,6 +35,7 @@ Cause cause_in_key(const Evidence& evidence) {
     if (evidence.remedy == Remedy::key_as_text) return Cause::key_is_text;
     if (evidence.remedy == Remedy::no_label) return Cause::needless_label;
     if (evidence.remedy == Remedy::accept_plaintext) return Cause::unused_key;
+    if (evidence.remedy == Remedy::replace_key) return Cause::unused_wrong_key;
     if (evidence.stream_failure == Errc::not_decryptable) return Cause::missing_key;
     if (evidence.stream_failure == Errc::not_encrypted) return Cause::sends_plaintext;
     return evidence.remedy == Remedy::convert_key ? Cause::key_is_hexadecimal : Cause::wrong_key;

@@ -48,6 +48,9 @@ enum class Remedy : std::uint8_t {
     /// The node answers our encrypted ping if we accept plain text. So it has our key, but does not
     /// encrypt, as in the first round of introducing a key.
     accept_plaintext,
+    /// The node says in plain text that none of its keys fits. So it has a key, but not ours. This
+    /// one is not tried.
+    replace_key,
     /// None of the above helps, and a key of ours was given in hexadecimal. This one is not tried:
     /// the key has to be converted even if it is not the node's.
     convert_key
@@ -84,8 +87,9 @@ enum class Cause : std::uint8_t {
     // The node's settings differ from ours.
     wrong_key,
     missing_key,
-    sends_plaintext,  ///< The node does not encrypt, and may or may not have our key.
-    unused_key,       ///< The node has our key, but does not encrypt.
+    sends_plaintext,   ///< The node does not encrypt, and may or may not have our key.
+    unused_key,        ///< The node has our key, but does not encrypt.
+    unused_wrong_key,  ///< The node has another key, and does not encrypt.
     key_is_text,
     key_is_hexadecimal,
     wrong_label,

@@ -46,6 +46,9 @@ Explanation explain_cause(Cause cause, const std::string& place, const std::stri
             return {node + " has our key, but sends plain text.",
                     "That is right while a key is being introduced (--verify-outgoing false). Until the "
                     "second round, ask it without a key."};
+        case Cause::unused_wrong_key:
+            return {node + " sends plain text, and has another key than ours.",
+                    "If a key is being introduced, correct the wrong one before the second round."};
         case Cause::wrong_label:
             return {node + " closes the connection without an answer, as nodes with a different label do.",
                     "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "

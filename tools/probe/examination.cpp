@@ -68,7 +68,10 @@ Remedy find_remedy(const Contact& contact, const std::error_code& failure) {
     if (failure == Errc::not_encrypted) {
         Contact lenient = contact;
         lenient.frame.verify_incoming = false;
-        if (answers(lenient)) return Remedy::accept_plaintext;
+        const Examination tried = try_stream(lenient, "");
+        if (tried.evidence.stream == StreamAnswer::understood) return Remedy::accept_plaintext;
+        // Go's words (security.go decryptPayload), which are ours, too.
+        if (tried.error.find("installed keys could decrypt") != std::string::npos) return Remedy::replace_key;
     }
     const std::string text = to_base64(contact.frame.keyring->keys().front());
     if (const auto keyring = Keyring::create(as_bytes(text))) {

@@ -258,7 +258,7 @@ TEST_CASE("no key is to be installed on a member that answers the others", "[too
     path(seen, 0, 1).is_answered = false;
     CHECK(only_finding(seen).severity == Severity::error);
     const bool advises_to_install = only_finding(seen).advice.find("install") != std::string::npos;
-    CHECK(advises_to_install == (failure == Errc::decrypt_failed));
+    CHECK(advises_to_install == (failure != Errc::not_decryptable));
 }
 
 }  // namespace
