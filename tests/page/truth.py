@@ -61,7 +61,8 @@ def a_stall_shows_and_delays_nothing_later(browser, cluster):
     browser.call("Page.addScriptToEvaluateOnNewDocument", source=RECORD_PAUSES)
     open_page(browser, cluster)
     agent = cluster.nodes["cpp-1"].process
-    browser.evaluate("(now => Date.now = () => now() - 600000)(Date.now), null")  # Somebody sets the clock.
+    # Somebody sets the clock back.
+    browser.evaluate("(now => Date.now = () => now() - 600000)(Date.now), null")
     agent.send_signal(signal.SIGSTOP)
     shows(browser, "a stalled agent is not live", f"{CONNECTION} === 'offline' && {IS_DIMMED} && {IS_DATED}")
     # Its event hurries the list after the stall.
