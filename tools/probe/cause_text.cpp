@@ -18,6 +18,19 @@ std::string advice_on_key(Cause cause) {
     return advice;
 }
 
+Explanation explain_plaintext(Cause cause, const std::string& node) {
+    if (cause == Cause::unused_key)
+        return {node + " has our key, but sends plain text.",
+                "That is right while a key is being introduced (--verify-outgoing false). Until the second "
+                "round, ask it without a key."};
+    if (cause == Cause::unused_wrong_key)
+        return {node + " sends plain text, and has another key than ours.",
+                "If a key is being introduced, correct the wrong one before the second round."};
+    return {node + " sends plain text, whereas we have a key.",
+            "It has no key, or does not use one yet (--verify-outgoing false), which is right while a key is "
+            "being introduced. Ask it without a key."};
+}
+
 std::string advice_without_connection(Cause cause) {
     const std::string advice =
         "Check the address and any firewalls in between, and make sure that the node is running. By default, "
@@ -39,16 +52,8 @@ Explanation explain_cause(Cause cause, const std::string& place, const std::stri
         case Cause::key_is_hexadecimal:
             return {node + " does not share our key: " + error + ".", advice_on_key(cause)};
         case Cause::sends_plaintext:
-            return {node + " sends plain text, whereas we have a key.",
-                    "It has no key, or does not use one yet (--verify-outgoing false), which is right while "
-                    "a key is being introduced. Ask it without a key."};
         case Cause::unused_key:
-            return {node + " has our key, but sends plain text.",
-                    "That is right while a key is being introduced (--verify-outgoing false). Until the "
-                    "second round, ask it without a key."};
-        case Cause::unused_wrong_key:
-            return {node + " sends plain text, and has another key than ours.",
-                    "If a key is being introduced, correct the wrong one before the second round."};
+        case Cause::unused_wrong_key: return explain_plaintext(cause, node);
         case Cause::wrong_label:
             return {node + " closes the connection without an answer, as nodes with a different label do.",
                     "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "
