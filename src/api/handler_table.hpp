@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/table_topics.hpp"
+#include "api/tables/table_topics.hpp"
 #include "base/fork.hpp"
 
 namespace memberlist::api {

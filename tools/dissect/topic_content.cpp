@@ -1,6 +1,6 @@
 #include "dissect/topic_content.hpp"
 
-#include "api/table_topics.hpp"
+#include "api/tables/table_topics.hpp"
 #include "dissect/content_parts.hpp"
 #include "messaging/frames.hpp"
 #include "messaging/topic_envelope.hpp"

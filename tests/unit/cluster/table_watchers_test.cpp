@@ -1,5 +1,5 @@
 // Watchers of tables that are slow, or many.
-#include "api/table_watchers.hpp"
+#include "api/tables/table_watchers.hpp"
 
 #include "api/running_node.hpp"
 #include "support/catch.hpp"

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "api/running_table.hpp"
+#include "api/tables/running_table.hpp"
 #include "base/fork.hpp"
 #include "messaging/capabilities.hpp"
 

@@ -1,4 +1,4 @@
-#include "api/open_tables.hpp"
+#include "api/tables/open_tables.hpp"
 
 #include "api/running_node.hpp"
 #include "api/settings.hpp"

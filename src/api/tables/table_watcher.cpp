@@ -1,4 +1,4 @@
-#include "api/table_watcher.hpp"
+#include "api/tables/table_watcher.hpp"
 
 #include "base/call_back.hpp"
 #include "net/engine_thread.hpp"

@@ -11,7 +11,7 @@
 #include <map>
 #include <set>
 
-#include "api/table_watcher.hpp"
+#include "api/tables/table_watcher.hpp"
 #include "tables/writer_map.hpp"
 
 namespace memberlist::api {

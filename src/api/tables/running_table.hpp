@@ -7,7 +7,7 @@
 
 #include <atomic>
 
-#include "api/table_watchers.hpp"
+#include "api/tables/table_watchers.hpp"
 #include "api/turn_scheduler.hpp"
 #include "base/fork.hpp"
 #include "endpoint/actions.hpp"

@@ -1,4 +1,4 @@
-#include "api/running_table.hpp"
+#include "api/tables/running_table.hpp"
 
 #include "api/running_node.hpp"
 #include "base/deadline.hpp"

@@ -1,4 +1,4 @@
-#include "api/table_watchers.hpp"
+#include "api/tables/table_watchers.hpp"
 
 #include <algorithm>
 #include <utility>
