@@ -1,4 +1,4 @@
-#include "base/layer_calls.hpp"
+#include "base/seams/layer_calls.hpp"
 
 #include "api/blocking_calls.hpp"
 #include "api/running_node.hpp"

@@ -8,7 +8,7 @@
 #include <atomic>
 
 #include "base/fork.hpp"
-#include "base/upper_layer.hpp"
+#include "base/seams/upper_layer.hpp"
 #include "net/engine.hpp"
 
 namespace memberlist::api {

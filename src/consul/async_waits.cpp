@@ -4,7 +4,7 @@
 #include <new>
 #include <utility>
 
-#include "base/layer_calls.hpp"
+#include "base/seams/layer_calls.hpp"
 
 namespace memberlist::consul {
 

@@ -3,12 +3,12 @@
 #include <mutex>
 
 #include "base/fork.hpp"
-#include "base/layer_calls.hpp"
-#include "base/local_services.hpp"
 #include "base/logger.hpp"
 #include "base/metrics.hpp"
+#include "base/seams/layer_calls.hpp"
+#include "base/seams/local_services.hpp"
+#include "base/seams/upper_layer.hpp"
 #include "base/start_thread.hpp"
-#include "base/upper_layer.hpp"
 #include "consul/api_client.hpp"
 #include "consul/async_waits.hpp"
 #include "consul/registrar.hpp"

@@ -1,10 +1,10 @@
 // Implements watch_service(): a thread that queries Consul for the healthy instances of a service.
 
 #include "base/fork.hpp"
-#include "base/layer_calls.hpp"
 #include "base/logger.hpp"
+#include "base/seams/layer_calls.hpp"
+#include "base/seams/upper_layer.hpp"
 #include "base/start_thread.hpp"
-#include "base/upper_layer.hpp"
 #include "consul/api_calls.hpp"
 #include "consul/api_client.hpp"
 #include "consul/async_waits.hpp"

@@ -4,7 +4,7 @@
 
 #include "base/call_back.hpp"
 #include "base/overloaded.hpp"
-#include "base/transport_end.hpp"
+#include "base/seams/transport_end.hpp"
 #include "net/engine_thread.hpp"
 
 namespace memberlist::net {

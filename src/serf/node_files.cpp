@@ -3,7 +3,7 @@
 #include <new>
 #include <utility>
 
-#include "base/upper_layer.hpp"
+#include "base/seams/upper_layer.hpp"
 
 namespace memberlist::serf {
 

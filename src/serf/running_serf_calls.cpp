@@ -2,7 +2,7 @@
 #include <tuple>
 #include <utility>
 
-#include "base/leave_error.hpp"
+#include "base/seams/leave_error.hpp"
 #include "serf/running_serf.hpp"
 
 namespace memberlist::serf {

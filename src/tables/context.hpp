@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "base/disputed_members.hpp"
 #include "base/rng.hpp"
+#include "base/seams/disputed_members.hpp"
 #include "memberlist/table.hpp"
 
 namespace memberlist::tables {

@@ -2,7 +2,7 @@
 // handleUserEvent). A member that misses one gets it with the next push/pull. Not thread-safe.
 #pragma once
 
-#include "base/local_services.hpp"
+#include "base/seams/local_services.hpp"
 #include "serf/core/event_cutoff.hpp"
 #include "serf/core/event_delivery.hpp"
 #include "serf/core/filters.hpp"

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "base/upper_layer.hpp"
+#include "base/seams/upper_layer.hpp"
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"
 

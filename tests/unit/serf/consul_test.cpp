@@ -1,7 +1,7 @@
 // A client of a Consul datacenter: its settings, whom it refuses, and Consul's events.
 #include "serf/consul.hpp"
 
-#include "base/local_services.hpp"
+#include "base/seams/local_services.hpp"
 #include "serf_cluster.hpp"
 
 namespace memberlist::serf {

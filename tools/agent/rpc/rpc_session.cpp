@@ -5,7 +5,7 @@
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/secret.hpp"
-#include "base/leave_error.hpp"
+#include "base/seams/leave_error.hpp"
 #include "files/saved_text.hpp"
 
 namespace memberlist::agent {

@@ -10,7 +10,7 @@
 #include "agent/system/user_signals.hpp"
 #include "agent/system/worker.hpp"
 #include "base/advice.hpp"
-#include "base/leave_error.hpp"
+#include "base/seams/leave_error.hpp"
 
 namespace memberlist::agent {
 

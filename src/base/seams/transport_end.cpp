@@ -1,4 +1,4 @@
-#include "base/transport_end.hpp"
+#include "base/seams/transport_end.hpp"
 
 #include <string>
 
