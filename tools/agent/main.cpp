@@ -6,7 +6,7 @@
 #include "agent/system/error_output.hpp"
 #include "agent/system/process_settings.hpp"
 #include "cli/taken_arguments.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 
 int main(int argc, char** argv) {
     using namespace memberlist::agent;

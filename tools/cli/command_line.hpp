@@ -9,7 +9,7 @@
 
 #include "cli/manual.hpp"
 #include "cli/taken_arguments.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "memberlist/result.hpp"
 
 namespace memberlist::tools {

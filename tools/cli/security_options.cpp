@@ -1,6 +1,6 @@
 #include "cli/security_options.hpp"
 
-#include "files/key_files.hpp"
+#include "io/key_files.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {

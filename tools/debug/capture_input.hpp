@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "files/os/os.hpp"
+#include "io/os/os.hpp"
 #include "memberlist/result.hpp"
 
 namespace memberlist::tools {

@@ -6,7 +6,7 @@
 
 #include "debug/capture_handle.hpp"
 #include "debug/ip_headers.hpp"
-#include "files/os/os.hpp"
+#include "io/os/os.hpp"
 #include "os/sockets.hpp"
 #include "wire/big_endian.hpp"
 

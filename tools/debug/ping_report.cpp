@@ -4,7 +4,7 @@
 
 #include "dissect/coordinate.hpp"
 #include "dissect/tree_text.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "text/json_output.hpp"
 

@@ -6,7 +6,7 @@
 #include "dissect/frame_tree.hpp"
 #include "dissect/tree_json.hpp"
 #include "dissect/tree_text.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "text/iso_time.hpp"
 #include "text/json_output.hpp"
 

@@ -9,7 +9,7 @@
 #include "agent/http/http_message.hpp"
 #include "agent/options/http_options.hpp"
 #include "agent/system/control_socket.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "os/sockets.hpp"
 #include "probe/endpoints.hpp"
 #include "text/json_output.hpp"

@@ -10,7 +10,7 @@
 #include "agent/client/serf_client.hpp"
 #include "agent/system/error_output.hpp"
 #include "base/function_ref.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "memberlist/version.hpp"
 
 namespace memberlist::agent {

@@ -8,7 +8,7 @@
 #include <tuple>
 
 #include "agent/commands/exact_answer.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "memberlist/text.hpp"
 #include "text/json_output.hpp"
 #include "text/text_table.hpp"

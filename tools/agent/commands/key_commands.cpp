@@ -10,7 +10,7 @@
 #include "agent/options/consul_options.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/wiped.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/rpc/key_answers.hpp"
 #include "status/name_text.hpp"

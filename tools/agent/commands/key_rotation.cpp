@@ -6,7 +6,7 @@
 
 #include "agent/commands/key_commands.hpp"
 #include "agent/options/consul_options.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/keyring.hpp"
 #include "text/text_codec.hpp"

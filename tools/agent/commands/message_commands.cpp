@@ -2,7 +2,7 @@
 #include "agent/commands/member_selection.hpp"
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_fields.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 #include "text/json_output.hpp"
 #include "text/text_codec.hpp"
 

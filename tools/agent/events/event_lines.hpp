@@ -6,7 +6,7 @@
 #include <string>
 
 #include "agent/system/output.hpp"
-#include "files/line_clock.hpp"
+#include "io/line_clock.hpp"
 #include "memberlist/event.hpp"
 #include "memberlist/text.hpp"
 #include "memberlist/topic.hpp"

@@ -3,14 +3,14 @@
 // Thread-safe. Printing never blocks: events come from the engine's thread, and a node that waits
 // for a terminal would look dead to its peers. If standard output cannot be written, standard error
 // says so, events wait, and those that find no room are dropped and counted
-// (files/line_queue.hpp). Timestamps are in order (files/line_clock.hpp).
+// (io/line_queue.hpp). Timestamps are in order (io/line_clock.hpp).
 #pragma once
 
 #include <string>
 
 #include "agent/events/event_lines.hpp"
 #include "base/repeat_filter.hpp"
-#include "files/line_queue.hpp"
+#include "io/line_queue.hpp"
 #include "memberlist/event.hpp"
 #include "memberlist/stats.hpp"
 #include "memberlist/status.hpp"

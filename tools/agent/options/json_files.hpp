@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "files/key_files.hpp"
+#include "io/key_files.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
 #include "serf/member.hpp"

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "files/key_files.hpp"
+#include "io/key_files.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::agent {

@@ -8,7 +8,7 @@
 #include "agent/system/error_output.hpp"
 #include "cli/arguments.hpp"
 #include "cli/parser.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 
 namespace memberlist::agent {
 

@@ -5,8 +5,8 @@
 #include <functional>
 #include <nlohmann/json.hpp>
 
-#include "files/line_queue.hpp"
-#include "files/standard_streams.hpp"
+#include "io/line_queue.hpp"
+#include "io/standard_streams.hpp"
 #include "status/name_text.hpp"
 #include "text/iso_time.hpp"
 #include "text/json_output.hpp"

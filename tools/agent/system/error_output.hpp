@@ -2,7 +2,7 @@
 //
 // Thread-safe. Printing never blocks, because the engine's thread prints, too. A queue holds the
 // lines that standard error does not take, and later reports how many it had to drop
-// (files/line_queue.hpp).
+// (io/line_queue.hpp).
 #pragma once
 
 #include <chrono>

@@ -16,7 +16,7 @@
 #include <string>
 #include <system_error>
 
-#include "files/line_clock.hpp"
+#include "io/line_clock.hpp"
 #include "memberlist/time.hpp"
 
 namespace memberlist::tools {

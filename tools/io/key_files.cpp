@@ -1,4 +1,4 @@
-#include "files/key_files.hpp"
+#include "io/key_files.hpp"
 
 #include <openssl/crypto.h>
 

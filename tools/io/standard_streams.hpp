@@ -5,7 +5,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "files/os/os.hpp"
+#include "io/os/os.hpp"
 
 namespace memberlist::tools {
 

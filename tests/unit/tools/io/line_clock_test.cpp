@@ -1,4 +1,4 @@
-#include "files/line_clock.hpp"
+#include "io/line_clock.hpp"
 
 #include "support/catch.hpp"
 

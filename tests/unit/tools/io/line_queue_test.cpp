@@ -1,4 +1,4 @@
-#include "files/line_queue.hpp"
+#include "io/line_queue.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "files/line_queue.hpp"
+#include "io/line_queue.hpp"
 
 #include <algorithm>
 #include <condition_variable>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/start_thread.hpp"
-#include "files/standard_streams.hpp"
+#include "io/standard_streams.hpp"
 
 namespace memberlist::tools {
 

@@ -4,7 +4,7 @@
 
 #include <cerrno>
 
-#include "files/os/os.hpp"
+#include "io/os/os.hpp"
 
 namespace memberlist::tools {
 
