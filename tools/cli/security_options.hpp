@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cli/command_line.hpp"
-#include "probe/security.hpp"
+#include "node_client/security.hpp"
 
 namespace memberlist::tools {
 

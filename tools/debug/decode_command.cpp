@@ -15,8 +15,8 @@
 #include "files/small_file.hpp"
 #include "io/os/os.hpp"
 #include "memberlist/encoding.hpp"
+#include "node_client/hexadecimal_key.hpp"
 #include "os/descriptor.hpp"
-#include "probe/hexadecimal_key.hpp"
 #include "text/json_output.hpp"
 
 namespace memberlist::tools {

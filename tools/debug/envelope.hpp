@@ -3,7 +3,7 @@
 #pragma once
 
 #include "frame/stream_writer.hpp"
-#include "probe/nonces.hpp"
+#include "node_client/nonces.hpp"
 
 namespace memberlist::tools {
 

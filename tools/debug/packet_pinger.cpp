@@ -1,7 +1,7 @@
 #include "debug/pinger.hpp"
-#include "probe/packet_socket.hpp"
-#include "probe/ping_padding.hpp"
-#include "probe/source_names.hpp"
+#include "node_client/packet_socket.hpp"
+#include "node_client/ping_padding.hpp"
+#include "node_client/source_names.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "dissect/message_kinds.hpp"
-#include "probe/source_names.hpp"
+#include "node_client/source_names.hpp"
 
 namespace memberlist::tools {
 

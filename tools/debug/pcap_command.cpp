@@ -9,7 +9,7 @@
 #include "debug/pair_report.hpp"
 #include "dissect/arrival_printer.hpp"
 #include "files/small_file.hpp"
-#include "probe/hexadecimal_key.hpp"
+#include "node_client/hexadecimal_key.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {

@@ -1,5 +1,5 @@
 // What memberlist-debug-ping says if none of its pings was answered, but the node then answers the
-// small pings with which the tool looks for the cause (probe/examination.hpp).
+// small pings with which the tool looks for the cause (node_client/examination.hpp).
 #pragma once
 
 #include <cstdint>

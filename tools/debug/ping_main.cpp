@@ -11,12 +11,12 @@
 #include "debug/ping_advice.hpp"
 #include "debug/pinger.hpp"
 #include "memberlist/text.hpp"
-#include "probe/cause_text.hpp"
-#include "probe/endpoints.hpp"
-#include "probe/examination.hpp"
-#include "probe/other_transport.hpp"
-#include "probe/packet_socket.hpp"
-#include "probe/ping_padding.hpp"
+#include "node_client/cause_text.hpp"
+#include "node_client/endpoints.hpp"
+#include "node_client/examination.hpp"
+#include "node_client/other_transport.hpp"
+#include "node_client/packet_socket.hpp"
+#include "node_client/ping_padding.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {

@@ -11,7 +11,7 @@
 
 #include "debug/ping_report.hpp"
 #include "memberlist/time.hpp"
-#include "probe/nonces.hpp"
+#include "node_client/nonces.hpp"
 #include "transports/route.hpp"
 
 namespace memberlist::tools {

@@ -4,8 +4,8 @@
 #include <asio/steady_timer.hpp>
 
 #include "dissect/stream_splitter.hpp"
+#include "node_client/endpoints.hpp"
 #include "os/sockets.hpp"
-#include "probe/endpoints.hpp"
 
 namespace memberlist::tools {
 

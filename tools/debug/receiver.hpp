@@ -16,7 +16,7 @@
 #include <optional>
 #include "dissect/arrival.hpp"
 #include "memberlist/result.hpp"
-#include "probe/accept_loop.hpp"
+#include "node_client/accept_loop.hpp"
 #include "wire/limits.hpp"
 
 namespace memberlist::tools {

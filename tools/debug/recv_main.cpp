@@ -12,8 +12,8 @@
 #include "debug/receiver.hpp"
 #include "dissect/arrival_printer.hpp"
 #include "dissect/tree_json.hpp"
-#include "probe/endpoints.hpp"
-#include "probe/hexadecimal_key.hpp"
+#include "node_client/endpoints.hpp"
+#include "node_client/hexadecimal_key.hpp"
 #include "text/json_output.hpp"
 #include "text/text_codec.hpp"
 

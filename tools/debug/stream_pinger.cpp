@@ -1,7 +1,7 @@
 #include "debug/pinger.hpp"
-#include "probe/ping_padding.hpp"
-#include "probe/source_names.hpp"
-#include "probe/stream_exchange.hpp"
+#include "node_client/ping_padding.hpp"
+#include "node_client/source_names.hpp"
+#include "node_client/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

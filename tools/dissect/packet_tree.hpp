@@ -15,8 +15,8 @@
 #include "dissect/kept_frames.hpp"
 #include "dissect/layer.hpp"
 #include "dissect/slice.hpp"
-#include "probe/nonces.hpp"
-#include "probe/security.hpp"
+#include "node_client/nonces.hpp"
+#include "node_client/security.hpp"
 
 namespace memberlist::tools {
 

@@ -4,9 +4,9 @@
 #include <asio/use_awaitable.hpp>
 
 #include "base/overloaded.hpp"
-#include "probe/endpoints.hpp"
-#include "probe/ping_padding.hpp"
-#include "probe/source_names.hpp"
+#include "node_client/endpoints.hpp"
+#include "node_client/ping_padding.hpp"
+#include "node_client/source_names.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {
@@ -132,7 +132,7 @@ asio::awaitable<bool> MemberPinger::ask(Question question) {
     const std::uint32_t number = log_.open(question.answerer);
     Waiting waiting{asio::steady_timer(io_)};
     waiting_[number] = &waiting;
-    // With another transport than UDP, each packet can stall the member (probe/packet_socket.hpp).
+    // With another transport than UDP, each packet can stall the member (node_client/packet_socket.hpp).
     const std::uint32_t attempts = settings_.route.framing ? 1 : question.attempts;
     const Duration round_trip = (question.answerer == Answerer::member ? 1 : 2) * log_.fastest_answer();
     for (std::uint32_t attempt = 0; attempt < attempts && !waiting.is_answered; ++attempt) {

@@ -14,7 +14,7 @@
 
 #include "doctor/observations.hpp"
 #include "doctor/ping_log.hpp"
-#include "probe/packet_socket.hpp"
+#include "node_client/packet_socket.hpp"
 
 namespace memberlist::tools {
 

@@ -12,7 +12,7 @@
 
 #include "memberlist/node.hpp"
 #include "memberlist/time.hpp"
-#include "probe/cause.hpp"
+#include "node_client/cause.hpp"
 #include "transports/rings.hpp"
 
 namespace memberlist::tools {

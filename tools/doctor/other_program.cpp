@@ -9,7 +9,7 @@
 #include <asio/write.hpp>
 #include <memory>
 
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 #include "wire/message.hpp"
 
 namespace memberlist::tools {

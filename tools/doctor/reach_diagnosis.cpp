@@ -10,7 +10,7 @@
 #include "doctor/pace_diagnosis.hpp"
 #include "doctor/path_diagnosis.hpp"
 #include "doctor/stall_diagnosis.hpp"
-#include "probe/cause_text.hpp"
+#include "node_client/cause_text.hpp"
 
 namespace memberlist::tools {
 

@@ -3,7 +3,7 @@
 #include <asio/redirect_error.hpp>
 #include <asio/use_awaitable.hpp>
 
-#include "probe/alertmanager.hpp"
+#include "node_client/alertmanager.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

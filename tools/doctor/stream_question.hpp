@@ -4,7 +4,7 @@
 #include <asio/awaitable.hpp>
 
 #include "doctor/observations.hpp"
-#include "probe/stream_exchange.hpp"
+#include "node_client/stream_exchange.hpp"
 
 namespace memberlist::tools {
 

@@ -5,9 +5,9 @@
 
 #include "cli/route_options.hpp"
 #include "doctor/other_program.hpp"
-#include "probe/endpoints.hpp"
-#include "probe/examination.hpp"
-#include "probe/other_transport.hpp"
+#include "node_client/endpoints.hpp"
+#include "node_client/examination.hpp"
+#include "node_client/other_transport.hpp"
 
 namespace memberlist::tools {
 

@@ -13,7 +13,7 @@
 #include "agent/events/event_feed.hpp"
 #include "agent/http/web_server.hpp"
 #include "memberlist/testing.hpp"
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 

@@ -9,7 +9,7 @@
 #include <asio/write.hpp>
 #include <nlohmann/json.hpp>
 
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 
 namespace memberlist::agent {
 

@@ -10,8 +10,8 @@
 #include "agent/options/http_options.hpp"
 #include "agent/system/control_socket.hpp"
 #include "io/standard_streams.hpp"
+#include "node_client/endpoints.hpp"
 #include "os/sockets.hpp"
-#include "probe/endpoints.hpp"
 #include "text/json_output.hpp"
 
 namespace memberlist::agent {

@@ -15,8 +15,8 @@
 #include "doctor/observer.hpp"
 #include "doctor/report.hpp"
 #include "memberlist/address.hpp"
-#include "probe/endpoints.hpp"
-#include "probe/packet_socket.hpp"
+#include "node_client/endpoints.hpp"
+#include "node_client/packet_socket.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::agent {

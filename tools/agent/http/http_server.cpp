@@ -3,7 +3,7 @@
 #include "agent/events/event_feed.hpp"
 #include "agent/events/log_history.hpp"
 #include "agent/system/tcp_listener.hpp"
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 
 namespace memberlist::agent {
 

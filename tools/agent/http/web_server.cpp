@@ -18,7 +18,7 @@
 #include "agent/system/tcp_listener.hpp"
 #include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
-#include "probe/accept_loop.hpp"
+#include "node_client/accept_loop.hpp"
 
 namespace memberlist::agent {
 

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "probe/alertmanager.hpp"
+#include "node_client/alertmanager.hpp"
 
 namespace memberlist::agent {
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "memberlist/node.hpp"
-#include "probe/stream_exchange.hpp"
+#include "node_client/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::agent {

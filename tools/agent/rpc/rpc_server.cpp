@@ -10,8 +10,8 @@
 #include "agent/system/tcp_listener.hpp"
 #include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
-#include "probe/accept_loop.hpp"
-#include "probe/endpoints.hpp"
+#include "node_client/accept_loop.hpp"
+#include "node_client/endpoints.hpp"
 
 namespace memberlist::agent {
 

@@ -1,7 +1,7 @@
 #include "agent/run/seed_advice.hpp"
 
 #include "base/logger.hpp"
-#include "probe/other_transport.hpp"
+#include "node_client/other_transport.hpp"
 
 namespace memberlist::agent {
 

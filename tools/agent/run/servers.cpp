@@ -5,7 +5,7 @@
 #include "agent/system/error_output.hpp"
 #include "agent/system/tcp_listener.hpp"
 #include "base/logger.hpp"
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 
 namespace memberlist::agent {
 

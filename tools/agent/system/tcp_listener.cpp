@@ -7,8 +7,8 @@
 #include <system_error>
 
 #include "agent/system/error_output.hpp"
+#include "node_client/endpoints.hpp"
 #include "os/sockets.hpp"
-#include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
 

@@ -5,7 +5,7 @@
 #include <asio/write.hpp>
 #include <thread>
 
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 

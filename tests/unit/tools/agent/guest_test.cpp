@@ -3,8 +3,8 @@
 
 #include <stdexcept>
 
+#include "node_client/alertmanager.hpp"
 #include "observation_fixture.hpp"
-#include "probe/alertmanager.hpp"
 #include "serf/config.hpp"
 #include "support/catch.hpp"
 #include "unit/cluster/virtual_cluster.hpp"

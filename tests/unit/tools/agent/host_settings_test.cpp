@@ -6,7 +6,7 @@
 #include "agent/options/options.hpp"
 #include "agent/options/serf_config.hpp"
 #include "endpoint/seed.hpp"
-#include "probe/alertmanager.hpp"
+#include "node_client/alertmanager.hpp"
 #include "serf/core/codec.hpp"
 #include "text/text_table.hpp"
 #include "unit/tools/observation_fixture.hpp"

@@ -4,7 +4,7 @@
 #include <asio/co_spawn.hpp>
 
 #include "doctor/member_pinger.hpp"
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 #include "wire/encode.hpp"

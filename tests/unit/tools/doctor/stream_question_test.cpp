@@ -5,7 +5,7 @@
 #include <asio/co_spawn.hpp>
 #include <asio/write.hpp>
 
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 #include "wire/encode.hpp"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "probe/cause.hpp"
+#include "node_client/cause.hpp"
 
 namespace memberlist::tools {
 

@@ -1,4 +1,4 @@
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 
 #include <algorithm>
 

@@ -19,7 +19,7 @@
 
 #include "frame/packet_reader.hpp"
 #include "frame/packet_writer.hpp"
-#include "probe/nonces.hpp"
+#include "node_client/nonces.hpp"
 #include "transports/inbound.hpp"
 #include "transports/outbound.hpp"
 

@@ -1,5 +1,5 @@
 // How the tools report a node whose address cannot be resolved.
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 
 #include "support/catch.hpp"
 

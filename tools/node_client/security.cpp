@@ -1,4 +1,4 @@
-#include "probe/security.hpp"
+#include "node_client/security.hpp"
 
 #include "memberlist/transports.hpp"
 

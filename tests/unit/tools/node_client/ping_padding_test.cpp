@@ -1,6 +1,6 @@
-#include "probe/ping_padding.hpp"
+#include "node_client/ping_padding.hpp"
 
-#include "probe/security.hpp"
+#include "node_client/security.hpp"
 #include "support/catch.hpp"
 #include "tree_fixture.hpp"
 #include "wire/decode.hpp"

@@ -14,7 +14,7 @@
 #include "frame/stream_reader.hpp"
 #include "frame/stream_writer.hpp"
 #include "memberlist/time.hpp"
-#include "probe/nonces.hpp"
+#include "node_client/nonces.hpp"
 #include "transports/link.hpp"
 
 namespace memberlist::tools {

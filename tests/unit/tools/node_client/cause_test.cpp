@@ -1,8 +1,8 @@
 // Which cause the tools conclude from which evidence.
-#include "probe/cause.hpp"
+#include "node_client/cause.hpp"
 
 #include "memberlist/error.hpp"
-#include "probe/cause_text.hpp"
+#include "node_client/cause_text.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::tools {

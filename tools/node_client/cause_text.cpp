@@ -1,7 +1,7 @@
-#include "probe/cause_text.hpp"
+#include "node_client/cause_text.hpp"
 
 #include "base/advice.hpp"
-#include "probe/hexadecimal_key.hpp"
+#include "node_client/hexadecimal_key.hpp"
 
 namespace memberlist::tools {
 

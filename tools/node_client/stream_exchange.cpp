@@ -1,9 +1,9 @@
-#include "probe/stream_exchange.hpp"
+#include "node_client/stream_exchange.hpp"
 
 #include <asio/co_spawn.hpp>
 
 #include "memberlist/text.hpp"
-#include "probe/repeated_dial.hpp"
+#include "node_client/repeated_dial.hpp"
 
 namespace memberlist::tools {
 

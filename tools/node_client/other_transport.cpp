@@ -1,9 +1,9 @@
-#include "probe/other_transport.hpp"
+#include "node_client/other_transport.hpp"
 
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 
-#include "probe/stream_exchange.hpp"
+#include "node_client/stream_exchange.hpp"
 #include "transports/tls_contexts.hpp"
 #include "wire/encode.hpp"
 

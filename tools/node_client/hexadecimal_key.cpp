@@ -1,4 +1,4 @@
-#include "probe/hexadecimal_key.hpp"
+#include "node_client/hexadecimal_key.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "probe/nonces.hpp"
+#include "node_client/nonces.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
-#include "probe/packet_socket.hpp"
+#include "node_client/packet_socket.hpp"
 
 #include <array>
 #include <asio/buffer.hpp>
 
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 #include "transports/framing.hpp"
 #include "wire/decode.hpp"
 

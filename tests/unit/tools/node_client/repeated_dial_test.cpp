@@ -1,5 +1,5 @@
 // Dials to a listener whose full queue drops them, as a lossy network does.
-#include "probe/repeated_dial.hpp"
+#include "node_client/repeated_dial.hpp"
 
 #include <asio/co_spawn.hpp>
 

@@ -1,4 +1,4 @@
-#include "probe/repeated_dial.hpp"
+#include "node_client/repeated_dial.hpp"
 
 #include <algorithm>
 #include <asio/co_spawn.hpp>

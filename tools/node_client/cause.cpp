@@ -1,4 +1,4 @@
-#include "probe/cause.hpp"
+#include "node_client/cause.hpp"
 
 #include "memberlist/error.hpp"
 #include "transports/link.hpp"

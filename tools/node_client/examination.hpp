@@ -8,7 +8,7 @@
 
 #include "frame/frame_config.hpp"
 #include "memberlist/time.hpp"
-#include "probe/cause.hpp"
+#include "node_client/cause.hpp"
 #include "transports/route.hpp"
 
 namespace memberlist::tools {

@@ -1,7 +1,7 @@
 // How the debug tools find a node by its host name.
-#include "probe/stream_exchange.hpp"
+#include "node_client/stream_exchange.hpp"
 
-#include "probe/endpoints.hpp"
+#include "node_client/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 

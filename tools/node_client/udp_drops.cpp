@@ -1,4 +1,4 @@
-#include "probe/udp_drops.hpp"
+#include "node_client/udp_drops.hpp"
 
 #include <array>
 #include <cstdio>

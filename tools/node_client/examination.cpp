@@ -1,9 +1,9 @@
-#include "probe/examination.hpp"
+#include "node_client/examination.hpp"
 
 #include "memberlist/encoding.hpp"
-#include "probe/hexadecimal_key.hpp"
-#include "probe/packet_socket.hpp"
-#include "probe/stream_exchange.hpp"
+#include "node_client/hexadecimal_key.hpp"
+#include "node_client/packet_socket.hpp"
+#include "node_client/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

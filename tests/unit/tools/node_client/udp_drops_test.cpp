@@ -1,5 +1,5 @@
 // How packets that the kernel dropped are read from /proc/net/udp.
-#include "probe/udp_drops.hpp"
+#include "node_client/udp_drops.hpp"
 
 #include <sstream>
 

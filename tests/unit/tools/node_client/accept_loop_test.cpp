@@ -1,4 +1,4 @@
-#include "probe/accept_loop.hpp"
+#include "node_client/accept_loop.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,11 +1,11 @@
-#include "probe/ping_padding.hpp"
+#include "node_client/ping_padding.hpp"
 
 #include <algorithm>
 #include <array>
 
 #include "frame/packet_writer.hpp"
 #include "msgpack/writer.hpp"
-#include "probe/nonces.hpp"
+#include "node_client/nonces.hpp"
 #include "wire/big_endian.hpp"
 
 namespace memberlist::tools {

@@ -1,4 +1,4 @@
-#include "probe/alertmanager.hpp"
+#include "node_client/alertmanager.hpp"
 
 #include <optional>
 
