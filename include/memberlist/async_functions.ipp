@@ -82,54 +82,36 @@ auto async_send_reliable(const Memberlist& list, Node to, Bytes payload, Duratio
 
 // Completes with void(error_code). See Memberlist::send().
 template <detail::MEMBERLIST_ASIO::Token Token>
-auto async_send(const Memberlist& list, std::string node_name, std::string topic, Bytes payload,
+auto async_send(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
                 SendMode mode, Duration timeout, Token&& token) {
     return detail::MEMBERLIST_ASIO::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_send),
-                                               std::move(node_name), std::move(topic), std::move(payload),
-                                               mode, timeout);
+                                               std::move(node_name), std::move(topic),
+                                               to_bytes(payload.bytes), mode, timeout);
 }
 
-// Like async_send() above, with text as the payload.
-template <class Text, detail::MEMBERLIST_ASIO::Token Token>
-requires std::convertible_to<const Text&, std::string_view>
-auto async_send(const Memberlist& list, std::string node_name, std::string topic, const Text& text,
-                SendMode mode, Duration timeout, Token&& token) {
-    return async_send(list, std::move(node_name), std::move(topic), to_bytes(as_bytes(text)), mode, timeout,
-                      std::forward<Token>(token));
-}
-
-// Like async_send() above, with bytes or text as the payload, and with SendMode::automatic.
+// Like async_send() above, with SendMode::automatic.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_send(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
                 Duration timeout, Token&& token) {
-    return async_send(list, std::move(node_name), std::move(topic), to_bytes(payload.bytes),
-                      SendMode::automatic, timeout, std::forward<Token>(token));
+    return async_send(list, std::move(node_name), std::move(topic), payload, SendMode::automatic, timeout,
+                      std::forward<Token>(token));
 }
 
 // Completes with void(error_code, Bytes), the reply. See Memberlist::request().
 template <detail::MEMBERLIST_ASIO::Token Token>
-auto async_request(const Memberlist& list, std::string node_name, std::string topic, Bytes payload,
+auto async_request(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
                    Duration timeout, SendMode mode, Token&& token) {
     return detail::MEMBERLIST_ASIO::initiate<Bytes>(list, std::forward<Token>(token),
                                                     MEMBERLIST_START(start_request), std::move(node_name),
-                                                    std::move(topic), std::move(payload), timeout, mode);
+                                                    std::move(topic), to_bytes(payload.bytes), timeout, mode);
 }
 
-// Like async_request() above, with text as the payload.
-template <class Text, detail::MEMBERLIST_ASIO::Token Token>
-requires std::convertible_to<const Text&, std::string_view>
-auto async_request(const Memberlist& list, std::string node_name, std::string topic, const Text& text,
-                   Duration timeout, SendMode mode, Token&& token) {
-    return async_request(list, std::move(node_name), std::move(topic), to_bytes(as_bytes(text)), timeout,
-                         mode, std::forward<Token>(token));
-}
-
-// Like async_request() above, with bytes or text as the payload, and with SendMode::automatic.
+// Like async_request() above, with SendMode::automatic.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_request(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
                    Duration timeout, Token&& token) {
-    return async_request(list, std::move(node_name), std::move(topic), to_bytes(payload.bytes), timeout,
-                         SendMode::automatic, std::forward<Token>(token));
+    return async_request(list, std::move(node_name), std::move(topic), payload, timeout, SendMode::automatic,
+                         std::forward<Token>(token));
 }
 
 // Completes with void(error_code, Bytes), the reply. See Memberlist::request_owner().
@@ -171,42 +153,6 @@ auto async_next(const EventStream& stream, Token&& token) {
 
 #ifndef DOXYGEN
 #undef MEMBERLIST_START
-
-// --- deprecated: the forms that leave out a parameter ---
-
-template <detail::MEMBERLIST_ASIO::Token Token>
-[[deprecated("pass no_timeout")]] auto async_join(const Memberlist& list, std::vector<std::string> seeds,
-                                                  Token&& token) {
-    return async_join(list, std::move(seeds), no_timeout, std::forward<Token>(token));
-}
-
-template <detail::MEMBERLIST_ASIO::Token Token>
-[[deprecated("pass PingPath{}")]] auto async_ping(const Memberlist& list, Node target, Duration timeout,
-                                                  Token&& token) {
-    return async_ping(list, std::move(target), timeout, PingPath{}, std::forward<Token>(token));
-}
-
-template <detail::MEMBERLIST_ASIO::Token Token>
-[[deprecated("pass no_timeout and PingPath{}")]] auto async_ping(const Memberlist& list, Node target,
-                                                                 Token&& token) {
-    return async_ping(list, std::move(target), no_timeout, PingPath{}, std::forward<Token>(token));
-}
-
-template <detail::MEMBERLIST_ASIO::Token Token>
-[[deprecated("pass no_timeout")]] auto async_send_reliable(const Memberlist& list, Node to, Bytes payload,
-                                                           Token&& token) {
-    return async_send_reliable(list, std::move(to), std::move(payload), no_timeout,
-                               std::forward<Token>(token));
-}
-
-template <detail::MEMBERLIST_ASIO::Token Token>
-[[deprecated("pass SendMode::automatic and no_timeout")]] auto async_send(const Memberlist& list,
-                                                                          std::string node_name,
-                                                                          std::string topic, Bytes payload,
-                                                                          Token&& token) {
-    return async_send(list, std::move(node_name), std::move(topic), std::move(payload), SendMode::automatic,
-                      no_timeout, std::forward<Token>(token));
-}
 
 }  // namespace MEMBERLIST_ASIO
 #endif

@@ -12,7 +12,6 @@
 #include <concepts>
 #include <functional>
 #include <type_traits>
-#include <typeinfo>
 #include <utility>
 
 namespace memberlist {
@@ -57,37 +56,11 @@ public:
         with_handle_ ? with_handle_(node, value) : plain_(value);
     }
 
-    // --- the operations of a std::function, for functions that need no handle ---
-    using Plain = std::function<void(const T&)>;  ///< The function that these operations use.
-    using result_type = void;                     ///< As in std::function.
-    // Calls the function. Throws std::bad_function_call if it needs a handle. Does nothing if there
-    // is none, because a std::function that is assigned an empty NodeCallback is not empty itself.
-    void operator()(const T& value) const {
-        if (plain_) plain_(value);
-    }
-    operator Plain&() & { return plain_; }               ///< The function; empty if there is none.
-    operator const Plain&() const& { return plain_; }    ///< The function, as a const reference.
-    operator Plain&&() && { return std::move(plain_); }  ///< The function, to be moved from.
     // Whether it holds no function.
     friend bool operator==(const NodeCallback& callback, std::nullptr_t) { return !callback; }
-    // Exchanges the functions.
-    void swap(NodeCallback& other) noexcept { std::swap(*this, other); }
-    // Exchanges the function with that of a std::function.
-    void swap(Plain& other) noexcept {
-        plain_.swap(other);
-        with_handle_ = nullptr;
-    }
-    // As in std::function.
-    const std::type_info& target_type() const noexcept { return plain_.target_type(); }
-    // As in std::function.
-    template <class Function>
-    Function* target() noexcept {
-        return plain_.template target<Function>();
-    }
-    // As in std::function.
-    template <class Function>
-    const Function* target() const noexcept {
-        return plain_.template target<Function>();
+    // Calls the function, if there is one. Throws std::bad_function_call if it needs a handle.
+    void operator()(const T& value) const {
+        if (plain_) plain_(value);
     }
 
 private:
@@ -104,7 +77,7 @@ private:
         }
     }
 
-    Plain plain_;  // empty only if there is no function
+    std::function<void(const T&)> plain_;  // empty only if there is no function
     std::function<void(Handle&, const T&)> with_handle_;
 };
 

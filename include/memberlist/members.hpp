@@ -5,7 +5,6 @@
 // Thread-safe, as immutable values are.
 #pragma once
 
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -161,13 +160,5 @@ private:
 };
 
 inline Members::Copies Members::copies() const { return Copies(*this); }
-
-#ifndef DOXYGEN
-// --- deprecated: comparing the result of find() as if it were a pointer ---
-template <std::same_as<Node> Found>
-[[deprecated("use has_value()")]] bool operator==(const std::optional<Found>& found, std::nullptr_t) {
-    return !found.has_value();
-}
-#endif
 
 }  // namespace memberlist

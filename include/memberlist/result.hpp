@@ -13,7 +13,6 @@
 // loop begins. Write `call().value()`, which moves the value out, or keep the Result in a variable.
 #pragma once
 
-#include <cassert>  // for programs that rely on it
 #include <optional>
 #include <system_error>
 #include <type_traits>

@@ -31,8 +31,10 @@ TEST_CASE("a filter sees what members() lists, and chooses among those") {
     const auto agrees = [&](const MemberView& any) {
         return node.find_member(any.name)->address == any.address;
     };
-    CHECK(node.find_members(agrees) == node.members_after("", 10));
-    CHECK(node.find_members(nullptr) == node.members_after("", 10));
+    const std::vector<Member> all = node.find_members(nullptr);
+    CHECK(names_of(all) == Names{"n0", "n1", "n2", "n3"});
+    for (const Member& member : all) CHECK(member == node.find_member(member.name));
+    CHECK(node.find_members(agrees) == all);
 }
 
 TEST_CASE("a filter sees each member once, in order, however many pieces the list takes") {
