@@ -88,12 +88,18 @@ struct Stats {
     std::vector<AccuserCount> top_accusers;
     /// Push/pulls merged.
     std::uint64_t states_merged = 0;
+    /// Push/pulls that checked after a join whether the seed has accepted us as a member, because
+    /// no packet had shown that it has.
+    std::uint64_t join_checks = 0;
 
     // --- the application, since the start ---
     /// Number of events reported, which is also the number of the latest one.
     std::uint64_t events = 0;
     /// Events dropped because an EventStream was not read fast enough; all streams together.
     std::uint64_t events_dropped = 0;
+    /// Replies, requests and messages of Memberlist::post() that this node queued for sending and
+    /// later gave up on. They may have arrived nevertheless.
+    std::uint64_t posts_failed = 0;
 
     /// Broadcasts on topics that were not passed on, or were passed on fewer than three times,
     /// because the queue was full (Config::limits.broadcasts) or because they are too large for our
@@ -121,16 +127,15 @@ struct Stats {
     /// User messages that we began to send to a single node; refused ones do not count. Gossiped
     /// ones are counted only as datagrams.
     std::uint64_t user_messages_sent = 0;
+    /// Packets and messages on streams that this node has encrypted. Each uses up a random nonce,
+    /// and a key is good for 2^32 of them in the whole cluster.
+    std::uint64_t encryptions = 0;
     /// What was dropped, counted by reason; reasons that did not occur are absent. Includes
     /// incoming datagrams, streams and messages, and outgoing messages that turned out to be too
     /// large or could not be encrypted.
     std::vector<DropCount> drops;
-    /// Push/pulls that checked after a join whether the seed has accepted us as a member, because
-    /// no packet had shown that it has.
-    std::uint64_t join_checks = 0;
-    /// Replies, requests and messages of Memberlist::post() that this node queued for sending and
-    /// later gave up on. They may have arrived nevertheless.
-    std::uint64_t posts_failed = 0;
+
+    // --- requests: since the start, unless they say "now" ---
     /// Requests that we have made, except those that this node refused to send.
     std::uint64_t requests = 0;
     std::uint64_t requests_failed = 0;  ///< Our requests that ended without a reply.
@@ -144,13 +149,10 @@ struct Stats {
     /// Requests of others whose timeouts ended before we had answered.
     std::uint64_t requests_expired = 0;
 
+    // --- tables ---
     /// The open tables. At most 256 are listed by name. Any further tables are added up in one
     /// entry with an empty name, whose `is_caught_up` is true if all of those tables are caught up.
     std::vector<TableStats> tables{};
-
-    /// Packets and messages on streams that this node has encrypted. Each uses up a random nonce,
-    /// and a key is good for 2^32 of them in the whole cluster.
-    std::uint64_t encryptions = 0;
 };
 
 }  // namespace memberlist
