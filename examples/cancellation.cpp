@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 using namespace memberlist;
 
 int main() try {
-    testing::Network network;
+    memberlist::testing::Network network;
     Config config = Config::lan();
     config.name = "anna";
     const Memberlist anna = network.create(config).value();

@@ -10,7 +10,7 @@ using namespace memberlist;
 
 // Returns the time from a crash until all other members know of it.
 Duration detection_time(Config config, std::size_t members, std::uint64_t seed) {
-    testing::Network network(seed);
+    memberlist::testing::Network network(seed);
     network.set_quality({.delay = 1ms, .loss = 0.01});
     config.log = nullptr;
     config.seeds = {"0"};  // the name of a node is its host name here

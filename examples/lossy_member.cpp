@@ -8,7 +8,7 @@ using namespace std::chrono_literals;
 using namespace memberlist;
 
 int main() try {
-    testing::Network network(1);
+    memberlist::testing::Network network(1);
     Config config = Config::lan();
     config.log = nullptr;
     config.disable_tcp_pings = true;  // only because streams lose nothing on this network

@@ -84,7 +84,7 @@ Config sharing(const std::string& name, const std::shared_ptr<Counter>& counter)
 // --- the test ---
 
 struct Member {
-    Member(testing::Network& network, const std::string& name)
+    Member(memberlist::testing::Network& network, const std::string& name)
         : node(network.create(sharing(name, counter)).value()) {}
 
     std::shared_ptr<Counter> counter = std::make_shared<Counter>();
@@ -94,7 +94,7 @@ struct Member {
 }  // namespace
 
 int main() try {
-    testing::Network network;
+    memberlist::testing::Network network;
     Member anna(network, "anna");
     Member bert(network, "bert");
     bert.node.join("anna").value();

@@ -22,7 +22,7 @@ private:
 
 // --- test ---
 
-Memberlist start(testing::Network& network, const std::string& name) {
+Memberlist start(memberlist::testing::Network& network, const std::string& name) {
     Config config = Config::own_cluster("test", to_bytes("a key for a test"));
     config.name = name;
     config.seeds = {"anna"};  // the network's name server knows every node by its name
@@ -33,7 +33,7 @@ Memberlist start(testing::Network& network, const std::string& name) {
 }
 
 int main() try {
-    testing::Network network;
+    memberlist::testing::Network network;
     network.set_quality({.delay = 5ms, .loss = 0.05});
     const Application anna(start(network, "anna"));
     const Application bert(start(network, "bert"));

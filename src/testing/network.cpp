@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "api/engine_factory.hpp"
+#include "api/running_node.hpp"
 #include "base/advice.hpp"
 #include "testing/virtual_engine.hpp"
 #include "testing/world/sim_entropy.hpp"
@@ -156,7 +157,7 @@ Result<Memberlist> Network::create(Config config) {
             return std::unique_ptr<net::Engine>(
                 std::make_unique<VirtualEngine>(impl_->world, host, std::move(engine), listener));
         }};
-    return Memberlist::create_with(std::move(config), on_a_host);
+    return api::RunningNode::create_owned(std::move(config), on_a_host);
 }
 
 std::uint64_t Network::next_seed() { return impl_->seeds.next(); }
