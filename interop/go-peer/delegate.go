@@ -61,7 +61,7 @@ func (d *delegate) NotifyLeave(node *memberlist.Node) {
 		Members: ptr(len(d.listing)),
 	}
 	if !*gone.Graceful {
-		gone.Event, gone.Formerly = "failed", ptr("leave")
+		gone.Event = "failed"
 	}
 	d.events.print(gone)
 }

@@ -22,7 +22,6 @@ type event struct {
 	Address     *string `json:"address,omitempty"`
 	Meta        *string `json:"meta,omitempty"`
 	Graceful    *bool   `json:"graceful,omitempty"`
-	Formerly    *string `json:"formerly,omitempty"` // only in JSON
 	Claimant    *string `json:"claimant,omitempty"`
 	Topic       *string `json:"topic,omitempty"`
 	TopicBytes  *string `json:"topic_bytes,omitempty"`

@@ -36,8 +36,7 @@ void require_cipher(const char* option) {
         throw CLI::ValidationError(option, checked.error().detail);
 }
 
-// Adds the options for keys, under the same names as in the agent. --key is an older name of
-// --encrypt.
+// Adds the options for keys, under the same names as in the agent.
 void add_key_options(CLI::App& app, std::vector<Bytes>& keys, KeyUse use) {
     static constexpr const char* names = "--encrypt,--secret-key,--key";
     const auto add_key = [&keys, use](Bytes key) {

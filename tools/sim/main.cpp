@@ -259,7 +259,7 @@ std::vector<CLI::Option*> add_seed_options(CLI::App& app, BandOptions& band) {
                                     "run each seed twice; the hashes of their effects must be equal"));
     of_seeds.push_back(app.add_flag("--trace", band.shows_trace,
                                     "print the faults of each seed and the hash of its effects"));
-    of_seeds.push_back(app.add_flag("!--no-minimize,!--no-minimise", band.minimizes,
+    of_seeds.push_back(app.add_flag("!--no-minimize", band.minimizes,
                                     "do not minimize the list of faults of a failing seed"));
     of_seeds.push_back(tools::add_parsed(
         app, "--save", "FILE", parse_file_to_write,

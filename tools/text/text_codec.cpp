@@ -1,24 +1,12 @@
 #include "text/text_codec.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
 
 #include "base/go_duration.hpp"
 #include "memberlist/keyring.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::tools {
-
-std::optional<std::uint64_t> parse_c_number(const std::string& text) {
-    char* end = nullptr;
-    errno = 0;
-    const std::uint64_t number = std::strtoull(text.c_str(), &end, 0);
-    const bool is_whole = !text.empty() && end == text.c_str() + text.size() && errno == 0;
-    if (is_whole && (number == 0 || text.find('-') == text.npos)) return number;
-    // Fall back to decimal for a number such as "08", which is not valid octal.
-    return parse_number<std::uint64_t>(text);
-}
 
 Result<Duration> parse_duration(std::string_view text) {
     // The limit is low enough that adding it to the current time cannot overflow.

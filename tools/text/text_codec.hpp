@@ -20,9 +20,6 @@ std::optional<Number> parse_number(std::string_view text) {
     return number;
 }
 
-// Like parse_number(), but also takes the forms of C, as CLI11 does: "+5", "0x10" and "010".
-std::optional<std::uint64_t> parse_c_number(const std::string& text);
-
 // Parses Go's forms, such as "500ms", "1.5s" or "1h30m", from one millisecond to a million hours.
 Result<Duration> parse_duration(std::string_view text);
 

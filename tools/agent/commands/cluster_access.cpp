@@ -83,14 +83,12 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         access.frame.verify_incoming = incoming && outgoing;
         access.frame.verify_outgoing = incoming || outgoing;
         access.frame.packet_bytes_max = fields.at("udp_buffer_size").get<std::uint16_t>();
-        const auto framing = tools::parse_transport(fields.value("transport", "udp"));
+        const auto framing = tools::parse_transport(fields.at("transport").get<std::string>());
         if (!framing) return unusable;
         access.route.framing = *framing;
-        access.route.tls.verifies_clients = fields.value("tls_verify_clients", true);
-        access.route.tls.verifies_names = fields.value("tls_verify_names", true);
-        // An agent of an older version may send fewer TLS options than this version knows.
-        const std::size_t files = access.route.framing ? fields.at("tls").size() : 0;
-        for (std::size_t i = 0; i < std::min(files, tools::tls_options.size()); ++i) {
+        access.route.tls.verifies_clients = fields.at("tls_verify_clients").get<bool>();
+        access.route.tls.verifies_names = fields.at("tls_verify_names").get<bool>();
+        for (std::size_t i = 0; i < tools::tls_options.size(); ++i) {
             const auto value = parse_base64(fields.at("tls").at(i).get<std::string>());
             if (!value) return unusable;
             access.route.tls.*tools::tls_options.at(i).field = as_text(*value);

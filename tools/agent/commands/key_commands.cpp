@@ -335,7 +335,7 @@ std::string check_resumed(const std::string& text) {
 }
 
 std::string check_wait(const std::string& text) {
-    const auto seconds = tools::parse_c_number(text);
+    const auto seconds = tools::parse_number<std::uint64_t>(text);
     return seconds && *seconds <= 86'400 ? "" : "must be a number from 0 to 86400";
 }
 

@@ -188,7 +188,8 @@ Result<void> rotate_keys(const CallAgent& call, const Json& arguments) {
         key = to_base64(*bytes);
     }
     KeyRotation rotation(std::move(key), call, tools::print_line);
-    const std::chrono::seconds wait(tools::parse_c_number(arguments.value("wait", "60")).value_or(0));
+    const std::chrono::seconds wait(
+        tools::parse_number<std::uint64_t>(arguments.value("wait", "60")).value_or(0));
     const auto end = std::chrono::steady_clock::now() + wait;
     for (;;) {
         const auto is_complete = rotation.advance();

@@ -139,30 +139,21 @@ std::map<std::string, Section> agent_info(const CommandContext& node) {
             {"event_handlers", handlers_of(node.handlers())}};
 }
 
-// Lists each event handler under two keys: Go's "member-join:", and "member-join", which released
-// versions of our commands print.
-Json with_both_spellings(const std::map<std::string, Section>& sections) {
+Json info_json(const std::map<std::string, Section>& sections) {
     Json info(sections);
     if (const auto tags = sections.find("tags"); tags != sections.end())
         add_tags_hex_if_binary({tags->second.begin(), tags->second.end()}, info);
-    if (!sections.contains("event_handlers")) return info;
-    for (const auto& [key, command] : sections.at("event_handlers")) {
-        const std::string event = key.substr(0, key.find(':'));
-        if (key == event + ':' && event != "*") info["event_handlers"][event] = command;
-    }
     return info;
 }
 
 // `saves_keys` is for `keys rotate`. The RPC leaves it out, because `serf info` prints every field.
 Result<Json> show_info(CommandContext& node, const Json&) {
-    Json info = with_both_spellings(agent_info(node));
+    Json info = info_json(agent_info(node));
     if (node.keyring != nullptr) info["agent"]["saves_keys"] = node.saves_keys() ? "true" : "false";
     return info;
 }
 
-Result<Json> ask_info(serf::RpcClient& agent, const Json&) {
-    return agent.info().transform(with_both_spellings);
-}
+Result<Json> ask_info(serf::RpcClient& agent, const Json&) { return agent.info().transform(info_json); }
 
 RpcAnswer serve_info(const RpcRequest& request) { return {{}, agent_info(request.node)}; }
 

@@ -35,9 +35,6 @@ struct FieldsOf {
     Json operator()(const NodeLeft& left) const {
         Json fields = about(left.node);
         fields["graceful"] = left.graceful;
-        // Version 0.1 called both a failure and a graceful leave "leave". The field `formerly`
-        // helps programs that were written for that output.
-        if (!left.graceful && style.format == OutputFormat::json) fields["formerly"] = "leave";
         return counted(std::move(fields));
     }
     Json operator()(const NodeSuspected& suspected) const {

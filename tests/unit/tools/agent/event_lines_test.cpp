@@ -10,7 +10,7 @@ TEST_CASE("a failure is the event failed, and says what it was called before", "
     node.name = "a";
     const std::string line = event_lines(NodeLeft{node, false}, 1, {OutputFormat::json}, {});
     CHECK_THAT(line, Catch::Contains(R"("event":"failed","node":"a")"));
-    CHECK_THAT(line, Catch::Contains(R"("formerly":"leave")"));
+    CHECK_THAT(line, Catch::Contains(R"("graceful":false,"members":1})"));
     CHECK_THAT(event_lines(NodeLeft{node, true}, 1, {OutputFormat::json}, {}),
                Catch::Contains(R"("event":"leave")"));
 }
