@@ -110,7 +110,7 @@ func (n *Node) Table(name string) (*Table, error) {
 }
 
 func newTable(n *Node, name string) *Table {
-	self := &peer{writer: writer{name: n.config.Name, run: max(1, rand.Uint64()), contents: newContents(0, nil)}}
+	self := &peer{writer: writer{name: n.config.Name, epoch: max(1, rand.Uint64()), contents: newContents(0, nil)}}
 	t := &Table{
 		node: n, topic: tablePrefix + name, limits: n.options.Limits, wake: make(signal, 1),
 		self: self, members: map[string]*peer{self.name: self},

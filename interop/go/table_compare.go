@@ -64,7 +64,7 @@ func (t *Table) startCompares(candidates []*peer, count int, routes []route) {
 	for _, p := range candidates[:count] {
 		p.compares.isOpen = true
 		t.compares++
-		sent := sentCompare{at: t.now(), time: time.Now(), run: p.run, standing: p.standing}
+		sent := sentCompare{at: t.now(), time: time.Now(), epoch: p.epoch, standing: p.standing}
 		go func() {
 			silence := time.AfterFunc(t.node.config.ProbeTimeout, func() { t.onEvent(p.noteSilence) })
 			answer, _, err := t.ask(p.name, request, routes, t.answerTimeout())
@@ -79,9 +79,9 @@ func (t *Table) startCompares(candidates []*peer, count int, routes []route) {
 
 // sentCompare says when a compare left, and what we then knew about its receiver.
 type sentCompare struct {
-	at, run  uint64
-	time     time.Time
-	standing standing
+	at, epoch uint64
+	time      time.Time
+	standing  standing
 }
 
 func (p *peer) noteSilence() {
@@ -106,7 +106,7 @@ func (t *Table) finishCompare(p *peer, sent sentCompare, answer tablePayload, er
 			t.search.isActive = t.search.isActive && sent.standing == holder
 		}
 	case errors.Is(err, ErrNoHandler):
-		t.noteRefusal(p, sent.run, sent.at)
+		t.noteRefusal(p, sent.epoch, sent.at)
 	default:
 		history.failedAt, history.gaveUpAt = sent.at, t.now()
 		history.retryAt = time.Now().Add(min(history.pause, t.answerTimeout()))

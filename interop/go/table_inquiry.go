@@ -34,15 +34,15 @@ func (t *Table) startInquiries() {
 	for _, p := range due[:min(len(due), maxInquiries-t.inquiries)] {
 		p.inquiry = inquiryOpen
 		t.inquiries++
-		run, sentAt := p.run, t.now()
+		epoch, sentAt := p.epoch, t.now()
 		go func() {
 			found := t.inquire(p.name)
-			t.onEvent(func() { t.finishInquiry(p, run, sentAt, found) })
+			t.onEvent(func() { t.finishInquiry(p, epoch, sentAt, found) })
 		}()
 	}
 }
 
-func (t *Table) finishInquiry(p *peer, run, sentAt uint64, found standing) {
+func (t *Table) finishInquiry(p *peer, epoch, sentAt uint64, found standing) {
 	p.inquiry = noInquiry
 	t.inquiries--
 	switch {
@@ -50,7 +50,7 @@ func (t *Table) finishInquiry(p *peer, run, sentAt uint64, found standing) {
 	case found == holder:
 		t.noteHolder(p)
 	case found == refusing:
-		t.noteRefusal(p, run, sentAt)
+		t.noteRefusal(p, epoch, sentAt)
 	case found == ignoring && (p.standing == unknown || p.standing == unnamed):
 		p.standing = ignoring
 	}

@@ -9,7 +9,7 @@ import (
 
 const (
 	minTombstoneBytes = 4 << 10
-	maxFormerRuns     = 8
+	maxFormerEpochs   = 8
 	treeDegree        = 16
 )
 
@@ -110,17 +110,17 @@ func (c *contents) filter(keep func(record) bool) (records []record) {
 
 // writer is what a holder knows about one member's map.
 type writer struct {
-	name         string
-	run, version uint64
-	formerRuns   []uint64
-	contents     *contents // nil without a replica; otherwise at that run and version
-	isHidden     bool
-	isTooLarge   bool
+	name           string
+	epoch, version uint64
+	formerEpochs   []uint64
+	contents       *contents // nil without a replica; otherwise at that epoch and version
+	isHidden       bool
+	isTooLarge     bool
 }
 
-func (w *writer) isShown() bool            { return w.contents != nil && !w.isHidden }
-func (w *writer) isFormer(run uint64) bool { return slices.Contains(w.formerRuns, run) }
-func (w *writer) hasEnded() bool           { return w.isFormer(w.run) }
+func (w *writer) isShown() bool              { return w.contents != nil && !w.isHidden }
+func (w *writer) isFormer(epoch uint64) bool { return slices.Contains(w.formerEpochs, epoch) }
+func (w *writer) hasEnded() bool             { return w.isFormer(w.epoch) }
 
 // shown returns the records that the application sees, and tombstones.
 func (w *writer) shown() map[string]record {
@@ -137,23 +137,23 @@ func (w *writer) size() int {
 	return w.contents.size
 }
 
-func (w *writer) retireRun() {
+func (w *writer) retireEpoch() {
 	if !w.hasEnded() {
-		w.formerRuns = append(w.formerRuns, w.run)
-		w.formerRuns = w.formerRuns[max(0, len(w.formerRuns)-maxFormerRuns):]
+		w.formerEpochs = append(w.formerEpochs, w.epoch)
+		w.formerEpochs = w.formerEpochs[max(0, len(w.formerEpochs)-maxFormerEpochs):]
 	}
 }
 
-// head returns the map's head, or the section that says that its run has ended.
+// head returns the map's head, or the section that says that its epoch has ended.
 func (w *writer) head() section {
-	s := section{kind: sectionHead, run: w.run, version: w.version, size: w.size(), writer: w.name}
+	s := section{kind: sectionHead, epoch: w.epoch, version: w.version, size: w.size(), writer: w.name}
 	if w.hasEnded() {
 		s.kind = sectionEnded
 	}
 	return s
 }
 
-// since returns what a replica at that version of this run lacks.
+// since returns what a replica at that version of this epoch lacks.
 func (w *writer) since(version uint64) section {
 	s := w.head()
 	switch {

@@ -71,7 +71,7 @@ func (t *Table) bulkBytesOf(p *peer, w *want) int {
 
 // growth is the least that the answer will have.
 func (w *want) growth(p *peer) int {
-	if w.run != p.run {
+	if w.epoch != p.epoch {
 		return w.size
 	}
 	return w.size - p.size()
@@ -80,7 +80,7 @@ func (w *want) growth(p *peer) int {
 // missingBytes estimates the answer, taking each change for an entry of the average size.
 func (w *want) missingBytes(p *peer) int {
 	changes := w.version - min(w.version, p.version)
-	if p.contents == nil || w.run != p.run || changes >= uint64(p.contents.entries) {
+	if p.contents == nil || w.epoch != p.epoch || changes >= uint64(p.contents.entries) {
 		return w.size
 	}
 	return max(w.growth(p), int(changes)*(p.size()/p.contents.entries))

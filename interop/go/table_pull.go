@@ -17,21 +17,21 @@ const (
 
 // want is the wish to pull one writer's map.
 type want struct {
-	source          *peer
-	run, version    uint64 // what a section has shown; run is 0 if only a confirmation is wanted
-	since           uint64
-	isNews          bool
-	size            int    // of the whole map
-	queuedAt        uint64 // its place among those that wait for the link, on Table.clock
-	namedRun        uint64 // by the pull
-	isRunFromWriter bool   // the writer itself has named run
+	source            *peer
+	epoch, version    uint64 // what a section has shown; epoch is 0 if only a confirmation is wanted
+	since             uint64
+	isNews            bool
+	size              int    // of the whole map
+	queuedAt          uint64 // its place among those that wait for the link, on Table.clock
+	namedEpoch        uint64 // by the pull
+	isEpochFromWriter bool   // the writer itself has named epoch
 }
 
 func (w *want) isMet(p *peer) bool {
-	if w.run == 0 || (p.isFormer(w.run) && w.source != p) {
+	if w.epoch == 0 || (p.isFormer(w.epoch) && w.source != p) {
 		return true
 	}
-	return w.run == p.run && w.version <= p.version && (p.contents != nil || p.isTooLarge)
+	return w.epoch == p.epoch && w.version <= p.version && (p.contents != nil || p.isTooLarge)
 }
 
 // addWant merges a wish into the one that waits already.
@@ -39,13 +39,13 @@ func (p *peer) addWant(w want) {
 	if old := p.want; old != nil {
 		w.since, w.isNews = min(w.since, old.since), w.isNews || old.isNews
 		w.queuedAt = min(w.queuedAt, old.queuedAt)
-		w.isRunFromWriter = w.isRunFromWriter || (old.isRunFromWriter && old.run == w.run)
-		// Runs have no order. A holder that was cut off may still name one that has ended.
-		if old.isRunFromWriter && !w.isRunFromWriter && w.run != 0 {
+		w.isEpochFromWriter = w.isEpochFromWriter || (old.isEpochFromWriter && old.epoch == w.epoch)
+		// Epochs have no order. A holder that was cut off may still name one that has ended.
+		if old.isEpochFromWriter && !w.isEpochFromWriter && w.epoch != 0 {
 			old.since, old.isNews = w.since, w.isNews
 			return
 		}
-		if old.run == w.run && old.version > w.version {
+		if old.epoch == w.epoch && old.version > w.version {
 			w.version, w.size = old.version, old.size
 		}
 	}
@@ -53,9 +53,9 @@ func (p *peer) addWant(w want) {
 }
 
 func (t *Table) wantSection(from origin, p *peer, s section) {
-	w := want{source: from.sender, run: s.run, version: s.version, since: t.now(), isNews: from.isNews}
+	w := want{source: from.sender, epoch: s.epoch, version: s.version, since: t.now(), isNews: from.isNews}
 	w.size, w.queuedAt = s.size, w.since
-	w.isRunFromWriter = from.sender == p
+	w.isEpochFromWriter = from.sender == p
 	if pulled := from.pulled[p]; pulled != nil {
 		w.since, w.isNews = pulled.since, pulled.isNews
 	}
@@ -140,19 +140,19 @@ func (t *Table) startPulls() {
 func (t *Table) startPull(source *peer, batch *pull) {
 	request, routes, wants := tablePayload{typ: typePull}, persistently, batch.wants
 	for p, w := range wants {
-		head := section{kind: sectionHead, run: p.run, writer: p.name}
+		head := section{kind: sectionHead, epoch: p.epoch, writer: p.name}
 		if p.contents != nil {
 			head.version = p.version
 		}
 		if w.growth(p) > t.node.packetBytes || batch.bulkBytes > maxRepeatedBytes {
 			routes = []route{byStream} // a repeat would be costly, and the answer needs TCP anyway
 		}
-		w.namedRun = p.run
+		w.namedEpoch = p.epoch
 		request.sections = append(request.sections, head)
 	}
 	source.isPulling = true
 	t.pulls++
-	run, sentAt := source.run, t.now()
+	epoch, sentAt := source.epoch, t.now()
 	began, stallsAfter := time.Now(), t.answerTimeout()+min(t.pacing.transferTime(batch), t.node.config.TCPTimeout)
 	go func() {
 		// A large answer may only be slow, so the pull stays open when its maps are asked elsewhere.
@@ -173,7 +173,7 @@ func (t *Table) startPull(source *peer, batch *pull) {
 			}
 			t.redirect(source, wants)
 			if errors.Is(err, ErrNoHandler) && t.isMember(source) {
-				t.noteRefusal(source, run, sentAt)
+				t.noteRefusal(source, epoch, sentAt)
 			}
 		})
 		t.pauseAfter(err)
@@ -198,8 +198,8 @@ func (t *Table) finishPull(from origin, sections []section) {
 			p.addWant(w.from(p.want.source))
 		case from.sender != p:
 			p.addWant(w.from(p))
-		case p.isShown() && p.run != w.run:
-			p.failedPulls = 0 // the writer has another run, so we lack nothing
+		case p.isShown() && p.epoch != w.epoch:
+			p.failedPulls = 0 // the writer has another epoch, so we lack nothing
 		default:
 			t.noteFailedPull(p, w)
 		}

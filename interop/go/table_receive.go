@@ -21,7 +21,7 @@ type peer struct {
 	compares         compareHistory
 	inquiry          inquiryStage
 	isPulling        bool // a pull from it is open
-	mustConfirm      bool // its run is in doubt, so pull its map from itself
+	mustConfirm      bool // its epoch is in doubt, so pull its map from itself
 	isReturning      bool // it had failed or left, so only its answer to a pull counts for its map
 	joinedAt, goneAt time.Time
 }
@@ -78,7 +78,7 @@ func (t *Table) onLeave(name string) {
 	delete(t.members, name)
 	t.search.members = min(t.search.members, len(t.members))
 	t.setHidden(p, true)
-	if p.run != 0 {
+	if p.epoch != 0 {
 		t.departed = append(t.departed, &peer{writer: p.writer, goneAt: time.Now()})
 	}
 	if len(t.departed) > maxFormerMembers {
@@ -134,7 +134,7 @@ func (t *Table) digests(count int) []uint64 {
 	digests := make([]uint64, count)
 	for _, p := range t.members {
 		if p.isShown() {
-			digests[p.run%uint64(count)] += mix(p.run + p.version)
+			digests[p.epoch%uint64(count)] += mix(p.epoch + p.version)
 		}
 	}
 	return digests
@@ -143,7 +143,7 @@ func (t *Table) digests(count int) []uint64 {
 func (t *Table) answerCompare(theirs []uint64) (sections []section) {
 	ours := t.digests(len(theirs))
 	for _, p := range t.members {
-		i := p.run % uint64(len(ours))
+		i := p.epoch % uint64(len(ours))
 		if ours[i] != theirs[i] && (p.isShown() || p.hasEnded()) && len(sections) < maxSections {
 			sections = append(sections, p.head())
 		}
@@ -162,9 +162,9 @@ func (t *Table) answerPull(heads []section) (sections []section) {
 		s := p.head()
 		switch {
 		case size >= cutBytes:
-		case named.run == p.run:
+		case named.epoch == p.epoch:
 			s = p.since(named.version)
-		case named.run == 0 || p.isFormer(named.run) || p == t.self:
+		case named.epoch == 0 || p.isFormer(named.epoch) || p == t.self:
 			s = p.since(0)
 		}
 		size += s.bytes()
@@ -205,24 +205,24 @@ func (t *Table) receive(from origin, sections []section) {
 // receiveSection follows the numbered rules of docs/internals/tables.md.
 func (t *Table) receiveSection(from origin, p *peer, s section) {
 	if s.kind == sectionEnded { // 1
-		p.mustConfirm = p.mustConfirm || (s.run == p.run && !p.hasEnded())
+		p.mustConfirm = p.mustConfirm || (s.epoch == p.epoch && !p.hasEnded())
 		return
 	}
-	if p.isFormer(s.run) && from.sender != p { // 2
+	if p.isFormer(s.epoch) && from.sender != p { // 2
 		return
 	}
 	if p.standing != holder {
 		t.noteHolder(p)
 	}
 	pulled := from.pulled[p]
-	if p.run != 0 && (s.run != p.run || p.hasEnded()) { // 3
-		if s.kind != sectionSnapshot || pulled == nil || pulled.namedRun != p.run {
+	if p.epoch != 0 && (s.epoch != p.epoch || p.hasEnded()) { // 3
+		if s.kind != sectionSnapshot || pulled == nil || pulled.namedEpoch != p.epoch {
 			t.wantSection(from, p, s)
 			return
 		}
-		p.retireRun()
-		p.formerRuns = slices.DeleteFunc(p.formerRuns, func(run uint64) bool { return run == s.run })
-		p.run, p.version = s.run, 0
+		p.retireEpoch()
+		p.formerEpochs = slices.DeleteFunc(p.formerEpochs, func(epoch uint64) bool { return epoch == s.epoch })
+		p.epoch, p.version = s.epoch, 0
 		t.replace(p, nil)
 	}
 	before := p.version
@@ -232,11 +232,11 @@ func (t *Table) receiveSection(from origin, p *peer, s section) {
 		return
 	case !t.makeRoom(p, s.size): // 5
 		t.replace(p, nil)
-		p.run, p.version, p.isTooLarge = s.run, s.version, true
+		p.epoch, p.version, p.isTooLarge = s.epoch, s.version, true
 		return
 	case s.kind == sectionSnapshot: // 6
 		t.replace(p, newContents(s.base, s.records))
-		p.run, p.version = s.run, s.version
+		p.epoch, p.version = s.epoch, s.version
 	case s.kind == sectionDelta && p.contents != nil && s.base <= p.version: // 7
 		if p.contents.sizeWith(s.records...) != s.size {
 			t.node.malformed.Add(1)

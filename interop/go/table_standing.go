@@ -12,7 +12,7 @@ type standing int
 const (
 	// There is no evidence yet. A member begins here whenever it joins.
 	unknown standing = iota
-	// The member has sent a valid payload, or a section shows its map in a run that is not a former one.
+	// The member has sent a valid payload, or a section shows its map in an epoch that is not a former one.
 	holder
 	// The member has refused a request. We never ask it again: if it opens the table, it finds us.
 	refusing
@@ -28,16 +28,16 @@ func (t *Table) withStanding(s standing) []*peer {
 
 func (t *Table) noteHolder(p *peer) { p.standing, p.heldAt = holder, t.now() }
 
-// noteRefusal handles verdict 1 for a request that left at sentAt, when run was remembered.
-func (t *Table) noteRefusal(p *peer, run, sentAt uint64) {
-	if p.run != run {
+// noteRefusal handles verdict 1 for a request that left at sentAt, when epoch was remembered.
+func (t *Table) noteRefusal(p *peer, epoch, sentAt uint64) {
+	if p.epoch != epoch {
 		return
 	}
 	if p.heldAt < sentAt { // or else it may have opened the table since
 		p.standing, p.want, p.failedPulls, p.isReturning = refusing, nil, 0, false
 	}
-	if run != 0 && !p.hasEnded() {
-		p.retireRun()
+	if epoch != 0 && !p.hasEnded() {
+		p.retireEpoch()
 		t.replace(p, nil)
 		t.announce(p, 0)
 	}

@@ -169,7 +169,9 @@ func (t *Table) backOff(s *tableSync) {
 // noteUnlistedWriter has young syncs compare again when an answer names the entries of a writer
 // that is no member, because the news of its join may be under way.
 func (t *Table) noteUnlistedWriter(named section) {
-	isRemembered := func(p *peer) bool { return p.name == named.writer && (p.run == named.run || p.isFormer(named.run)) }
+	isRemembered := func(p *peer) bool {
+		return p.name == named.writer && (p.epoch == named.epoch || p.isFormer(named.epoch))
+	}
 	// A disputed writer may have entries that the holder has not heard of.
 	mayHaveEntries := named.size > 0 || t.node.disputed.has(named.writer)
 	if named.kind == sectionEnded || !mayHaveEntries {

@@ -400,7 +400,7 @@ func TestSyncComparesAgainAfterAFailedPullWithoutSpinning(t *testing.T) {
 				pulls.Add(1)
 				return tablePayload{typ: typeAnswer}
 			}
-			return tablePayload{typ: typeAnswer, sections: []section{{writer: "a", run: 7, version: 1, size: 16}}}
+			return tablePayload{typ: typeAnswer, sections: []section{{writer: "a", epoch: 7, version: 1, size: 16}}}
 		})
 		w.waits(w.open(w.start("b", Options{}, quiet)), `of "a"`)
 		if count := pulls.Load(); count < 10 || count > 300 {
@@ -415,7 +415,7 @@ func TestSyncWaitsBrieflyForAWriterThatItDoesNotListYet(t *testing.T) {
 		w.ok(c.Set("k", "v"))
 		w.scripted(func(byte) tablePayload {
 			return tablePayload{typ: typeSettledAnswer, sections: []section{
-				{writer: "c", run: c.self.run, version: 1, size: 16}, {writer: "never joins", run: 8, version: 1, size: 16},
+				{writer: "c", epoch: c.self.epoch, version: 1, size: 16}, {writer: "never joins", epoch: 8, version: 1, size: 16},
 			}}
 		})
 		node := w.create("b", Options{}, quiet)
@@ -448,7 +448,7 @@ func TestSyncHasWhatAReturnedMemberWroteDuringItsConfirmation(t *testing.T) {
 		var version atomic.Uint64
 		version.Store(1)
 		w.scripted(func(requestType byte) tablePayload {
-			s := section{kind: sectionHead, writer: "a", run: 7, version: version.Load()}
+			s := section{kind: sectionHead, writer: "a", epoch: 7, version: version.Load()}
 			if requestType == typePull {
 				s.kind = sectionSnapshot
 				time.Sleep(100 * time.Millisecond)

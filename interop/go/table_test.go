@@ -192,7 +192,7 @@ func TestMalformedInputIsCountedAndChangesNothing(t *testing.T) {
 		w.sync(b)
 		news := exampleNews()
 		s := &news.sections[0]
-		s.writer, s.run, s.base = "a", a.self.run, 0
+		s.writer, s.epoch, s.base = "a", a.self.epoch, 0
 		b.onNews("a", append(news.encode(), 0))
 		s.size++
 		b.onNews("a", news.encode())

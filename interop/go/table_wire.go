@@ -35,11 +35,11 @@ type tablePayload struct {
 }
 
 type section struct {
-	kind               byte
-	run, version, base uint64
-	size               int
-	writer             string
-	records            []record
+	kind                 byte
+	epoch, version, base uint64
+	size                 int
+	writer               string
+	records              []record
 }
 
 type record struct {
@@ -83,7 +83,7 @@ func (p tablePayload) encode() []byte {
 
 func (s section) appendTo(out []byte) []byte {
 	out = append(out, s.kind)
-	out = be.AppendUint64(out, s.run)
+	out = be.AppendUint64(out, s.epoch)
 	out = be.AppendUint64(out, s.version)
 	out = be.AppendUint64(out, s.base)
 	out = be.AppendUint32(out, uint32(s.size))
@@ -137,7 +137,7 @@ func decodeTablePayload(data []byte) (p tablePayload, ok bool) {
 	isRequest := p.typ == typeCompare || p.typ == typePull
 	for len(in.rest) > 0 {
 		s, ok := decodeSection(&in)
-		if !ok || len(p.sections) == maxSections || (s.run == 0 && p.typ != typePull) || (isRequest && s.kind != sectionHead) {
+		if !ok || len(p.sections) == maxSections || (s.epoch == 0 && p.typ != typePull) || (isRequest && s.kind != sectionHead) {
 			return p, false
 		}
 		p.sections = append(p.sections, s)
@@ -146,7 +146,7 @@ func decodeTablePayload(data []byte) (p tablePayload, ok bool) {
 }
 
 func decodeSection(in *reader) (s section, ok bool) {
-	s.kind, s.run, s.version, s.base = byte(in.number(1)), in.number(8), in.number(8), in.number(8)
+	s.kind, s.epoch, s.version, s.base = byte(in.number(1)), in.number(8), in.number(8), in.number(8)
 	size, writerBytes, recordBytes := in.number(4), in.number(2), in.number(4)
 	s.size, s.writer = int(size), string(in.take(writerBytes))
 	records := reader{rest: in.take(recordBytes)}

@@ -14,7 +14,7 @@ import (
 
 func exampleNews() tablePayload {
 	return tablePayload{typ: typeNews, sections: []section{{
-		kind: sectionDelta, run: 7, version: 2, base: 1, size: 17, writer: "n1",
+		kind: sectionDelta, epoch: 7, version: 2, base: 1, size: 17, writer: "n1",
 		records: []record{{version: 2, key: "a", value: "hi"}},
 	}}}
 }
@@ -37,7 +37,7 @@ func TestPayloadsThatBreakARuleAreRefused(t *testing.T) {
 		"digests in news":    func(p *tablePayload, _ *section) { p.digests = []uint64{1} },
 		"no digests":         func(p *tablePayload, _ *section) { *p = tablePayload{typ: typeCompare} },
 		"delta in a pull":    func(p *tablePayload, _ *section) { p.typ = typePull },
-		"run 0":              func(_ *tablePayload, s *section) { s.run = 0 },
+		"run 0":              func(_ *tablePayload, s *section) { s.epoch = 0 },
 		"records in a head":  func(_ *tablePayload, s *section) { s.kind, s.base = sectionHead, 0 },
 		"record at the base": func(_ *tablePayload, s *section) { s.base = 2 },
 		"record too new":     func(_ *tablePayload, s *section) { s.version = 1 },

@@ -47,7 +47,7 @@ const char* kind_of(const messaging::TopicEnvelope& envelope) {
 Content section_content(const tables::Section& section, TreeBudget& budget) {
     Content content{kind_of(section.kind)};
     add_value("Writer", section.writer, content);
-    add_value("Run", section.epoch, content);
+    add_value("Epoch", section.epoch, content);
     add_value("Version", section.version, content);
     add_value("Base", section.base, content);
     add_value("MapBytes", section.map_bytes, content);

@@ -141,7 +141,7 @@ TEST_CASE("each kind of envelope is decoded", "[tools][content]") {
         {messaging::encode_preface({"a", "b", 20, Duration(5)}), R"(preface Sender="a" To="b" TimeLeftNs=5)"},
         {messaging::encode_number_message({"a", {}}), "number-question"},
         {messaging::encode_number_message({"a", 3}), R"(number-answer Sender="a" Highest=3)"},
-        {table_news(), "table-news Table=\"services\"\n      delta Writer=\"a\" Run=7 Version=3 Base=1"},
+        {table_news(), "table-news Table=\"services\"\n      delta Writer=\"a\" Epoch=7 Version=3 Base=1"},
         {table_news(), "tombstone Key=\"old\" Version=2\n        entry Key=\"web\" Version=3 Value=\"up\""},
         {on_topic("$table/t", as_bytes("odd")), R"(Payload="odd")"},
         {test::from_hex("894d4c5402"), "malformed-envelope (a guess)"},
