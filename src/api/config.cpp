@@ -5,6 +5,7 @@
 #include "api/engine_config.hpp"
 #include "api/settings.hpp"
 #include "base/advice.hpp"
+#include "base/plain_text.hpp"
 #include "core/state/timing_profiles.hpp"
 #include "frame/packet_budget.hpp"
 #include "os/process.hpp"
@@ -53,12 +54,6 @@ Result<void> check_addresses(const Config& config) {
     return {};
 }
 
-std::string text(const std::vector<IpNetwork>& networks) {
-    std::string list;
-    for (const IpNetwork& network : networks) list += (list.empty() ? "" : ", ") + network.to_string();
-    return list;
-}
-
 // Other members normally have the same list and would refuse a node that it excludes. The check is
 // skipped when we bind to all interfaces, because the advertised address is not known yet.
 Result<void> check_allowed_networks(const Config& config) {
@@ -67,7 +62,7 @@ Result<void> check_allowed_networks(const Config& config) {
     if (all_or_none || !bind) return {};
     const IpAddress ip = config.advertise ? config.advertise->ip : bind->ip;
     if (ip.is_unspecified() || any_contains(*config.allowed_networks, ip)) return {};
-    return wrong_setting("allowed_networks", text(*config.allowed_networks),
+    return wrong_setting("allowed_networks", joined(*config.allowed_networks, ", ", &IpNetwork::to_string),
                          "networks that contain " + ip.to_string() + ", our own address");
 }
 

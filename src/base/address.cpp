@@ -1,8 +1,8 @@
 #include "memberlist/address.hpp"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/plain_text.hpp"
 #include "os/sockets.hpp"
 
 namespace memberlist {
@@ -17,14 +17,6 @@ void set_v4_mapped_prefix(std::array<std::uint8_t, v6_bytes>& octets) { octets[1
 
 Error bad_address(std::string_view text, std::string_view why) {
     return Error{Errc::invalid_argument, "address '" + std::string(text) + "': " + std::string(why)};
-}
-
-template <class Number>
-std::optional<Number> parse_number(std::string_view text) {
-    Number number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return number;
 }
 
 // Converts the zone of an IPv6 address ("2" or "eth0") to an interface index; 0 if there is no such

@@ -1,7 +1,8 @@
 #include "memberlist/network.hpp"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/plain_text.hpp"
 
 namespace memberlist {
 
@@ -23,18 +24,9 @@ IpAddress masked(const IpAddress& ip, unsigned mapped_bits) {
     return *IpAddress::from_bytes(octets);
 }
 
-std::string_view trimmed(std::string_view text) {
-    constexpr std::string_view white_space = " \t\n\v\f\r";
-    const auto first = text.find_first_not_of(white_space);
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(white_space) - first + 1);
-}
-
 std::optional<unsigned> parse_bits(std::string_view text, unsigned highest) {
-    unsigned bits = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bits);
-    if (error != std::errc{} || end != text.data() + text.size() || bits > highest) return std::nullopt;
-    return bits;
+    const auto bits = parse_number<unsigned>(text);
+    return bits && *bits <= highest ? bits : std::nullopt;
 }
 
 Error invalid_network(std::string_view text) {

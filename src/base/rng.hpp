@@ -16,6 +16,14 @@
 
 namespace memberlist {
 
+// The last step of splitmix64: each bit of `x` affects all bits of the result. The owners of keys
+// and the digests of tables depend on it, so it must never change.
+constexpr std::uint64_t scrambled(std::uint64_t x) {
+    x = (x ^ x >> 30) * 0xbf58'476d'1ce4'e5b9;
+    x = (x ^ x >> 27) * 0x94d0'49bb'1331'11eb;
+    return x ^ x >> 31;
+}
+
 class Rng {
 public:
     explicit Rng(std::uint64_t seed) : state_{} {
@@ -55,10 +63,7 @@ public:
 
 private:
     static std::uint64_t splitmix64(std::uint64_t& state) {
-        std::uint64_t z = (state += 0x9e3779b97f4a7c15ULL);
-        z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
-        z = (z ^ (z >> 27)) * 0x94d049bb133111ebULL;
-        return z ^ (z >> 31);
+        return scrambled(state += 0x9e3779b97f4a7c15ULL);
     }
 
     std::array<std::uint64_t, 4> state_;

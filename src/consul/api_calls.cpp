@@ -47,12 +47,6 @@ std::string url_encoded(std::string_view text) {
 
 std::string in_quotes(std::string_view text) { return render_text(text, name_bytes_shown, TextForm::quoted); }
 
-std::string comma_separated(std::span<const std::string> texts) {
-    std::string all;
-    for (const std::string& text : texts) all.append(all.empty() ? "" : ", ").append(text);
-    return all;
-}
-
 std::string target_of(const std::string& path, const serf::Tags& tags) {
     const std::string partition = tag_of(tags, "ap");
     return "/v1/" + path + "?dc=" + url_encoded(tag_of(tags, "dc")) +

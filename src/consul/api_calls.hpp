@@ -13,7 +13,6 @@ using Json = nlohmann::json;
 bool is_word_letter(char c);
 std::string url_encoded(std::string_view text);
 std::string in_quotes(std::string_view text);
-std::string comma_separated(std::span<const std::string> texts);
 
 // "/v1/PATH", with the datacenter and the partition of a node that has `tags`.
 std::string target_of(const std::string& path, const serf::Tags& tags);

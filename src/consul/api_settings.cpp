@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/plain_text.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "memberlist/encoding.hpp"
@@ -122,7 +123,7 @@ ConsulApi ConsulApi::from_environment() {
     // Consul takes all that Go's ParseBool rejects for "false". We take only words that say so,
     // because a "yes" must not turn off TLS or its checks.
     const auto is_off = [](const std::string& value) {
-        const std::string text = consul::in_lower_case(value);
+        const std::string text = in_lower_case(value);
         return text == "0" || text == "f" || text == "false" || text == "n" || text == "no" || text == "off";
     };
     ConsulApi api;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/plain_text.hpp"
+
 namespace memberlist::consul {
 
 namespace {
@@ -63,11 +65,6 @@ std::vector<std::string> names_of_gossiped_servers(const FailoverRules& rules, T
 }
 
 }  // namespace
-
-std::string in_lower_case(std::string text) {
-    for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return text;
-}
 
 std::string tag_of(const serf::Tags& tags, std::string_view name) {
     const auto found = tags.find(name);

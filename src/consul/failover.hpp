@@ -10,7 +10,6 @@
 
 namespace memberlist::consul {
 
-std::string in_lower_case(std::string text);
 // Returns the value of the tag `name`, or an empty text if there is no such tag.
 std::string tag_of(const serf::Tags& tags, std::string_view name);
 // Error: `invalid_argument`, unless the tags are those of consul_config().

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "base/plain_text.hpp"
 #include "consul/failover.hpp"
-#include "files/saved_text.hpp"
 
 namespace memberlist::consul {
 
@@ -69,7 +69,7 @@ void HeadReader::on_field_line(std::string_view line) {
     }
     const std::size_t colon = line.find(':');
     if (colon == line.npos || head_.fields.size() == fields_kept_max) return;
-    head_.fields.emplace(in_lower_case(std::string(line.substr(0, colon))), trimmed(line.substr(colon + 1)));
+    head_.fields.emplace(in_lower_case(line.substr(0, colon)), trimmed(line.substr(colon + 1)));
 }
 
 }  // namespace memberlist::consul

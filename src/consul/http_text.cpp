@@ -3,13 +3,12 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
-#include <charconv>
 #include <sstream>
 #include <utility>
 
+#include "base/plain_text.hpp"
 #include "consul/failover.hpp"
 #include "consul/gzip.hpp"
-#include "files/saved_text.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::consul {
@@ -18,22 +17,15 @@ namespace http = boost::beast::http;
 
 namespace {
 
-std::optional<std::uint64_t> number_in(const std::string& text) {
-    const char* const end = text.data() + text.size();
-    std::uint64_t number = 0;
-    const auto read = std::from_chars(text.data(), end, number);
-    return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
-}
-
 HttpAnswer answer_of(const HttpHead& head, std::string body) {
     // The time since the last contact with a leader is capped against overflow: a server that has
     // never had one reports Go's longest duration.
     constexpr std::uint64_t year_ms = std::uint64_t{365} * 24 * 3'600 * 1'000;
     const std::uint64_t contact_ms =
-        std::min(number_in(head.field("x-consul-lastcontact")).value_or(0), year_ms);
+        std::min(parse_number<std::uint64_t>(head.field("x-consul-lastcontact")).value_or(0), year_ms);
     return {.status = head.status,
             .body = std::move(body),
-            .index = number_in(head.field("x-consul-index")),
+            .index = parse_number<std::uint64_t>(head.field("x-consul-index")),
             .is_filtered = head.field("x-consul-results-filtered-by-acls") == "true",
             .location = head.field("location"),
             .since_leader = std::chrono::milliseconds(contact_ms),

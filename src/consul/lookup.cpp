@@ -6,6 +6,7 @@
 
 #include "base/assert.hpp"
 #include "base/backoff.hpp"
+#include "base/plain_text.hpp"
 #include "consul/failover.hpp"
 #include "consul/instance_list.hpp"
 

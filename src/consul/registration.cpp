@@ -5,6 +5,7 @@
 #include "base/fork.hpp"
 #include "base/logger.hpp"
 #include "base/metrics.hpp"
+#include "base/plain_text.hpp"
 #include "base/seams/layer_calls.hpp"
 #include "base/seams/local_services.hpp"
 #include "base/seams/upper_layer.hpp"
@@ -217,7 +218,7 @@ private:
         log_.warn(
             "Consul lists {count} entries of others for this node, which we do not check: {entries}. If a "
             "former Consul agent left them, use --service-prune or register_and_prune_services()",
-            {{"count", foreign.ids.size()}, {"entries", consul::comma_separated(foreign.ids)}});
+            {{"count", foreign.ids.size()}, {"entries", joined(foreign.ids, ", ")}});
     }
 
     void on(const Registrar::HealthExpired& expired) const {

@@ -2,6 +2,7 @@
 
 #include "base/fork.hpp"
 #include "base/logger.hpp"
+#include "base/plain_text.hpp"
 #include "base/seams/layer_calls.hpp"
 #include "base/seams/upper_layer.hpp"
 #include "base/start_thread.hpp"
@@ -111,7 +112,7 @@ private:
                 "skipping {count} instances of {service} whose port is not from 0 to 65535: {instances}",
                 {{"count", outcome.newly_skipped.size()},
                  {"service", query_.name},
-                 {"instances", consul::comma_separated(outcome.newly_skipped)}});
+                 {"instances", joined(outcome.newly_skipped, ", ")}});
         if (outcome.is_news && query_.on_change) notify();
     }
 

@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "base/plain_text.hpp"
+
 #include "files/saved_text.hpp"
 
 namespace memberlist {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <locale>
 
+#include "base/plain_text.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/text.hpp"
 #include "os/wipe.hpp"
@@ -117,19 +118,6 @@ void blank_comments(std::string& text) {
         is_comment = c == '#' || (is_comment && c != '\n');
         if (is_comment) c = ' ';
     }
-}
-
-std::string_view trimmed(std::string_view text) {
-    // The last three: no-break space, zero-width space, byte order mark.
-    constexpr std::string_view blanks[] = {" ", "\t", "\n", "\r", "\xc2\xa0", "\xe2\x80\x8b", utf8_mark};
-    for (std::size_t before = 0; before != text.size();) {
-        before = text.size();
-        for (const std::string_view blank : blanks) {
-            if (text.starts_with(blank)) text.remove_prefix(blank.size());
-            if (text.ends_with(blank)) text.remove_suffix(blank.size());
-        }
-    }
-    return text;
 }
 
 Result<std::string> only_line(std::string_view text) {

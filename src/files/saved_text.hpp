@@ -21,10 +21,6 @@ Result<std::string> decode_plain_text(std::string bytes);
 // Overwrites each '#' and the rest of its line with blanks. For formats that have no other '#'.
 void blank_comments(std::string& text);
 
-// Returns `text` without white space at either end, including the invisible kinds that are copied
-// from web pages.
-std::string_view trimmed(std::string_view text);
-
 // Returns the only line that is not blank, trimmed. Error: `invalid_argument`.
 Result<std::string> only_line(std::string_view text);
 

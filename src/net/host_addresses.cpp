@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "base/plain_text.hpp"
 #include "net/raw_address.hpp"
 
 namespace memberlist::net {
@@ -38,10 +39,8 @@ std::vector<HostAddress> host_addresses(bool needs_carrier) {
 }
 
 std::string to_string(const std::vector<HostAddress>& addresses) {
-    std::string text;
-    for (const HostAddress& address : addresses)
-        text += (text.empty() ? "" : ", ") + address.ip.to_string() + " (" + address.interface + ")";
-    return text;
+    return joined(addresses, ", ",
+                  [](const HostAddress& any) { return any.ip.to_string() + " (" + any.interface + ")"; });
 }
 
 std::string default_interface() {

@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 
 #include "base/advice.hpp"
+#include "base/plain_text.hpp"
 #include "memberlist/text.hpp"
 #include "serf/consul_admission.hpp"
 #include "serf/core/codec.hpp"
@@ -31,8 +32,8 @@ Result<Config> consul_config(const ConsulClient& client) {
     config.node.seed_rejoin_interval = Duration::zero();
     config.protocol = 4;
     config.is_consul_client = true;
-    config.tags = {{"role", "node"}, {"dc", lower_case(client.datacenter)},
-                   {"segment", ""},  {"id", lower_case(client.node_id)},
+    config.tags = {{"role", "node"}, {"dc", in_lower_case(client.datacenter)},
+                   {"segment", ""},  {"id", in_lower_case(client.node_id)},
                    {"vsn", "2"},     {"vsn_min", "2"},
                    {"vsn_max", "3"}, {"build", version + ':'}};
     return config;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/lasting.hpp"
+#include "base/plain_text.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/filters.hpp"
 
@@ -57,16 +58,8 @@ bool has_left_with_id(const Node& peer, const Tags& tags) {
 
 }  // namespace
 
-std::string lower_case(std::string_view text) {
-    std::string lower(text);
-    for (char& letter : lower) {
-        if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-    }
-    return lower;
-}
-
 ConsulAdmission::ConsulAdmission(const Config& config, Logger log)
-    : name_(lower_case(config.node.name)),
+    : name_(in_lower_case(config.node.name)),
       tags_(config.tags),
       next_(config.node.admission),
       log_(std::move(log)) {}
@@ -94,7 +87,7 @@ std::error_code ConsulAdmission::on_merge(std::span<const Node> peers) {
 std::error_code ConsulAdmission::judge(const Node& peer, const Tags& tags) const {
     const auto differs = [&](std::string_view tag) { return value_of(tags, tag) != value_of(tags_, tag); };
     const std::string_view id = value_of(tags, "id");
-    if (!id.empty() && lower_case(id) == value_of(tags_, "id") && lower_case(peer.name) != name_)
+    if (!id.empty() && in_lower_case(id) == value_of(tags_, "id") && in_lower_case(peer.name) != name_)
         return code_of(Refusal::our_id);
     const std::string_view role = value_of(tags, "role");
     if ((role == "node" || role == "consul") && differs("dc")) return code_of(Refusal::datacenter);

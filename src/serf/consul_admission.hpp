@@ -33,7 +33,4 @@ private:
     std::error_code last_logged_;
 };
 
-// Changes only ASCII letters.
-std::string lower_case(std::string_view text);
-
 }  // namespace memberlist::serf

@@ -1,5 +1,6 @@
 #include "tables/codec.hpp"
 
+#include "base/rng.hpp"
 #include "wire/big_endian.hpp"
 
 namespace memberlist::tables {
@@ -110,11 +111,6 @@ std::optional<Message> decode_message(BytesView payload) {
     return message;
 }
 
-std::uint64_t digest_of(std::uint64_t epoch, std::uint64_t version) {
-    std::uint64_t x = epoch + version;
-    x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ULL;
-    x = (x ^ (x >> 27)) * 0x94d049bb133111ebULL;
-    return x ^ (x >> 31);
-}
+std::uint64_t digest_of(std::uint64_t epoch, std::uint64_t version) { return scrambled(epoch + version); }
 
 }  // namespace memberlist::tables

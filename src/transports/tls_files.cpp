@@ -9,6 +9,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "base/plain_text.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "memberlist/text.hpp"

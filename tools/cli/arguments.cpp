@@ -5,6 +5,7 @@
 #include <span>
 #include <tuple>
 
+#include "base/plain_text.hpp"
 #include "cli/manual.hpp"
 #include "text/text_codec.hpp"
 

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "base/plain_text.hpp"
 #include "cli/arguments.hpp"
 #include "text/text_codec.hpp"
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/plain_text.hpp"
 #include "memberlist/version.hpp"
 
 namespace memberlist::tools {
@@ -85,12 +86,6 @@ std::map<std::string, std::set<std::string>> command_words(const CLI::App& app) 
     return found;
 }
 
-std::string joined(const std::set<std::string>& words) {
-    std::string text;
-    for (const std::string& word : words) text += (text.empty() ? "" : " ") + word;
-    return text;
-}
-
 void append_option_list(const CLI::App& app, const Manual& manual, std::string& page) {
     page += ".SH OPTIONS\n";
     const auto groups = grouped_options(app, manual);
@@ -144,11 +139,11 @@ std::string man_page(const CLI::App& app, const Manual& manual) {
 }
 
 std::string bash_completion(const CLI::App& app) {
-    std::string words = joined(long_names(app));
+    std::string words = joined(long_names(app), " ");
     std::string cases;
     for (const auto& [first, next] : command_words(app)) {
         words += " " + first;
-        cases += "        " + first + ") words='" + joined(next) + "' ;;\n";
+        cases += "        " + first + ") words='" + joined(next, " ") + "' ;;\n";
     }
     std::string function = "_" + app.get_name();
     std::replace(function.begin(), function.end(), '-', '_');
@@ -164,7 +159,7 @@ std::string zsh_completion(const CLI::App& app) {
     std::string commands;
     for (const auto& [first, next] : command_words(app)) {
         commands += " " + first;
-        cases += "  " + first + ") compadd -- " + joined(next) + "; _files; return ;;\n";
+        cases += "  " + first + ") compadd -- " + joined(next, " ") + "; _files; return ;;\n";
     }
     std::string text = "#compdef " + app.get_name() + "\n((CURRENT == 2)) || case \"$words[2]\" in\n" +
                        cases + "esac\n_arguments \\\n";

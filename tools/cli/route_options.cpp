@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "base/plain_text.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {

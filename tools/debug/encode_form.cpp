@@ -3,6 +3,7 @@
 #include <limits>
 #include <optional>
 
+#include "base/plain_text.hpp"
 #include "debug/hex_text.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/encoding.hpp"

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <optional>
 
+#include "base/plain_text.hpp"
 #include "files/saved_text.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"

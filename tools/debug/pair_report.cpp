@@ -1,5 +1,6 @@
 #include "debug/pair_report.hpp"
 
+#include "base/plain_text.hpp"
 #include "dissect/tree_json.hpp"
 #include "text/json_output.hpp"
 #include "text/text_table.hpp"
@@ -7,10 +8,6 @@
 namespace memberlist::tools {
 
 namespace {
-
-std::string count_of(std::uint64_t count, const std::string& noun) {
-    return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
-}
 
 std::string unanswered_cell(const PairTotal& pair) {
     const std::uint64_t judged = pair.answered + pair.unanswered;
@@ -52,11 +49,11 @@ std::vector<std::string> pair_lines(const std::vector<PairTotal>& pairs) {
     std::vector<std::string> lines;
     if (rows.size() > 1) lines = text_table(rows);
     if (healthy_pairs > 0)
-        lines.push_back(count_of(healthy_pairs, "healthy pair") + " with " +
-                        count_of(healthy_pings, "answered ping"));
+        lines.push_back(counted(healthy_pairs, "healthy pair") + " with " +
+                        counted(healthy_pings, "answered ping"));
     if (unknown_pings > 0)
         lines.push_back(
-            count_of(unknown_pings, "ping") +
+            counted(unknown_pings, "ping") +
             " not judged: the capture ends too soon, has no readable way back, or hides who answered");
     return lines;
 }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "base/plain_text.hpp"
 #include "memberlist/text.hpp"
 #include "text/json_output.hpp"
 #include "text/text_fields.hpp"
@@ -44,9 +45,7 @@ TextRow instance_row(const std::string& id, const RingInstance& instance, std::i
 }
 
 TextRow partition_row(std::int32_t id, const RingPartition& partition, std::int64_t now) {
-    std::string owners;
-    for (const std::string& owner : partition.owners)
-        owners += (owners.empty() ? "" : ",") + ring_cell(owner);
+    const std::string owners = joined(partition.owners, ",", ring_cell);
     return {std::to_string(id),
             partition.state_name() + (partition.is_locked ? ",locked" : ""),
             age_text(partition.state_since, now),

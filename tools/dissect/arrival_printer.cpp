@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdio>
 
+#include "base/plain_text.hpp"
 #include "dissect/frame_tree.hpp"
 #include "dissect/tree_json.hpp"
 #include "dissect/tree_text.hpp"
@@ -13,10 +14,6 @@
 namespace memberlist::tools {
 
 namespace {
-
-std::string counted(std::uint64_t count, const std::string& noun) {
-    return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
-}
 
 const char* carrier_name(Carrier carrier) { return carrier == Carrier::udp ? "udp" : "tcp"; }
 

@@ -5,6 +5,7 @@
 #include <span>
 #include <sstream>
 
+#include "base/plain_text.hpp"
 #include "text/json_output.hpp"
 #include "text/text_fields.hpp"
 
@@ -41,11 +42,6 @@ void add_paragraph(std::string label, const std::string& text, std::vector<std::
         if (lines.back().size() > indent) lines.back() += ' ';
         lines.back() += word;
     }
-}
-
-// Formats a count with its noun, such as "1 error" or "2 errors".
-std::string counted(std::size_t number, std::string_view noun) {
-    return std::to_string(number) + " " + std::string(noun) + (number == 1 ? "" : "s");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <cstring>
 
+#include "base/plain_text.hpp"
 #include "files/keyring_text.hpp"
 #include "files/saved_text.hpp"
 #include "memberlist/keyring.hpp"

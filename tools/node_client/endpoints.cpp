@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/advice.hpp"
-#include "files/saved_text.hpp"
+#include "base/plain_text.hpp"
 #include "net/resolver.hpp"
 #include "transports/link.hpp"
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/plain_text.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {

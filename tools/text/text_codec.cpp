@@ -24,13 +24,6 @@ Result<Duration> parse_seconds_or_duration(std::string_view text) {
                  "must be seconds or a duration from 1ms to 1000000h, such as 0.2 or 500ms" + but_not(text)};
 }
 
-std::string in_lower_case(std::string_view text) {
-    std::string lower(text);
-    std::transform(lower.begin(), lower.end(), lower.begin(),
-                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-    return lower;
-}
-
 // An absolute path of 32 letters and slashes is valid base64 of 24 bytes, too. So a text that
 // starts with a slash counts as a key only if it ends in padding.
 bool has_form_of_key(std::string_view text) {

@@ -11,23 +11,11 @@
 
 namespace memberlist::tools {
 
-// Parses the whole of `text` as a number.
-template <class Number>
-std::optional<Number> parse_number(std::string_view text) {
-    Number number{};
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return number;
-}
-
 // Parses Go's forms, such as "500ms", "1.5s" or "1h30m", from one millisecond to a million hours.
 Result<Duration> parse_duration(std::string_view text);
 
 // Like parse_duration(), but also takes a plain number of seconds, such as "0.2", as ping(8) does.
 Result<Duration> parse_seconds_or_duration(std::string_view text);
-
-// Changes only the letters of ASCII.
-std::string in_lower_case(std::string_view text);
 
 // The end of an error about a value: `, not "text"`, or nothing if the text is long.
 std::string but_not(std::string_view text);

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/rng.hpp"
+
 #include "memberlist/bytes.hpp"
 
 namespace memberlist::api {
@@ -13,12 +15,6 @@ inline std::uint64_t fnv1a(std::string_view text) {
     std::uint64_t hash = 0xcbf2'9ce4'8422'2325;
     for (const std::uint8_t byte : as_bytes(text)) hash = (hash ^ byte) * 0x100'0000'01b3;
     return hash;
-}
-
-inline std::uint64_t scrambled(std::uint64_t x) {
-    x = (x ^ x >> 30) * 0xbf58'476d'1ce4'e5b9;
-    x = (x ^ x >> 27) * 0x94d0'49bb'1331'11eb;
-    return x ^ x >> 31;
 }
 
 inline std::uint64_t hash_of_key(std::string_view key) { return scrambled(fnv1a(key)); }

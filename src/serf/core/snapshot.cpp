@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
+
+#include "base/plain_text.hpp"
 
 namespace memberlist::serf {
 
@@ -43,12 +44,9 @@ std::string_view bare_line(std::string_view line) {
 }
 
 bool read_time(std::string_view text, LamportTime& time) {
-    text = trim_end(text);
-    LamportTime read = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), read);
-    if (error != std::errc() || end != text.data() + text.size()) return false;
-    time = read;
-    return true;
+    const auto read = parse_number<LamportTime>(trim_end(text));
+    if (read) time = *read;
+    return read.has_value();
 }
 
 // Splits "NAME ADDRESS" at the last space: a name may contain spaces, an address cannot.

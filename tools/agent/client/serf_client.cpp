@@ -4,7 +4,7 @@
 
 #include "agent/options/serf_options.hpp"
 #include "agent/system/error_output.hpp"
-#include "files/saved_text.hpp"
+#include "base/plain_text.hpp"
 
 namespace memberlist::agent {
 

@@ -10,6 +10,7 @@
 #include "agent/options/consul_options.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/wiped.hpp"
+#include "base/plain_text.hpp"
 #include "io/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/rpc/key_answers.hpp"
@@ -335,7 +336,7 @@ std::string check_resumed(const std::string& text) {
 }
 
 std::string check_wait(const std::string& text) {
-    const auto seconds = tools::parse_number<std::uint64_t>(text);
+    const auto seconds = parse_number<std::uint64_t>(text);
     return seconds && *seconds <= 86'400 ? "" : "must be a number from 0 to 86400";
 }
 

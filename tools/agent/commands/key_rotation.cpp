@@ -6,6 +6,7 @@
 
 #include "agent/commands/key_commands.hpp"
 #include "agent/options/consul_options.hpp"
+#include "base/plain_text.hpp"
 #include "io/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/keyring.hpp"
@@ -188,8 +189,7 @@ Result<void> rotate_keys(const CallAgent& call, const Json& arguments) {
         key = to_base64(*bytes);
     }
     KeyRotation rotation(std::move(key), call, tools::print_line);
-    const std::chrono::seconds wait(
-        tools::parse_number<std::uint64_t>(arguments.value("wait", "60")).value_or(0));
+    const std::chrono::seconds wait(parse_number<std::uint64_t>(arguments.value("wait", "60")).value_or(0));
     const auto end = std::chrono::steady_clock::now() + wait;
     for (;;) {
         const auto is_complete = rotation.advance();

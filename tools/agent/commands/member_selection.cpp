@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t glob_bytes_max = 512;
 
-std::string joined(const std::vector<std::string>& words) {
+std::string as_alternatives(const std::vector<std::string>& words) {
     std::string text = words.front();
     for (std::size_t i = 1; i < words.size(); ++i) text += (i + 1 == words.size() ? " or " : ", ") + words[i];
     return text;
@@ -40,7 +40,7 @@ Result<MemberSelection> MemberSelection::parse(const Json& arguments,
     if (!selection.state_.empty() &&
         std::find(states.begin(), states.end(), selection.state_) == states.end())
         return Error{Errc::invalid_argument,
-                     "argument 'state': '" + selection.state_ + "' must be " + joined(states)};
+                     "argument 'state': '" + selection.state_ + "' must be " + as_alternatives(states)};
     if (selection.glob_.size() > glob_bytes_max)
         return Error{Errc::invalid_argument, "argument 'glob' must have at most 512 bytes"};
     return selection;

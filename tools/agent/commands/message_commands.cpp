@@ -2,6 +2,7 @@
 #include "agent/commands/member_selection.hpp"
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_fields.hpp"
+#include "base/plain_text.hpp"
 #include "io/standard_streams.hpp"
 #include "text/json_output.hpp"
 #include "text/text_codec.hpp"
@@ -60,7 +61,7 @@ Result<NextMessages> follow_whole_events(CommandContext& node, const std::string
 
 Result<NextMessages> stream_events(CommandContext& node, const Json& arguments) {
     const std::string id = text_in(arguments, "after");
-    const auto after = tools::parse_number<std::uint64_t>(id);
+    const auto after = parse_number<std::uint64_t>(id);
     if (!after && !id.empty())
         return Error{Errc::invalid_argument, "'" + id + "' is not the id of an event, which is a number"};
     const std::string kinds = text_in(arguments, "kinds");

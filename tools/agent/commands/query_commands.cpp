@@ -3,6 +3,7 @@
 #include "agent/events/event_fields.hpp"
 #include "agent/events/exact_bytes.hpp"
 #include "agent/options/flag_values.hpp"
+#include "base/plain_text.hpp"
 #include "status/name_text.hpp"
 #include "text/text_codec.hpp"
 #include "text/text_fields.hpp"
@@ -22,7 +23,7 @@ Result<serf::QueryOptions> query_options_in(const Json& arguments, std::uint8_t 
     serf::QueryOptions options{
         .nodes = texts_in(arguments, "node"), .tags = *tags, .wants_acks = arguments.value("acks", true)};
     if (const std::string text = text_in(arguments, "relays"); !text.empty()) {
-        const auto relays = tools::parse_number<std::uint64_t>(text);
+        const auto relays = parse_number<std::uint64_t>(text);
         if (!relays || *relays > relays_max)
             return Error{Errc::invalid_argument, "'" + text + "' must be 0 to " + std::to_string(relays_max)};
         options.relay_factor = static_cast<std::uint8_t>(*relays);

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "agent/events/exact_bytes.hpp"
+#include "base/plain_text.hpp"
 #include "serf/consul.hpp"
 #include "text/text_fields.hpp"
 
@@ -28,8 +29,8 @@ const char* name_of(serf::MemberChange change) {
 // Tags take at most 512 bytes, so they are never cut.
 Json tags_of(const serf::Member& member, const EventStyle& style) {
     if (style.format == OutputFormat::json) return member.tags;
-    std::string text;
-    for (const auto& [name, value] : member.tags) text += (text.empty() ? "" : ",") + name + '=' + value;
+    const std::string text =
+        joined(member.tags, ",", [](const auto& tag) { return tag.first + '=' + tag.second; });
     return render_text(text, text.size(), style.free());
 }
 

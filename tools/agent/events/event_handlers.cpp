@@ -5,6 +5,7 @@
 
 #include "agent/system/worker.hpp"
 #include "base/overloaded.hpp"
+#include "base/plain_text.hpp"
 #include "serf/consul.hpp"
 
 namespace memberlist::agent {
@@ -39,8 +40,8 @@ std::string with_line_end(std::string_view text) {
 // NAME, address, role and all tags, separated by tabs.
 std::string member_line(const serf::Member& member) {
     const auto role = member.tags.find("role");
-    std::string tags;
-    for (const auto& [name, value] : member.tags) tags += (tags.empty() ? "" : ",") + name + '=' + value;
+    const std::string tags =
+        joined(member.tags, ",", [](const auto& tag) { return tag.first + '=' + tag.second; });
     return escaped(member.name) + '\t' + member.address.ip.to_string() + '\t' +
            escaped(role == member.tags.end() ? "" : role->second) + '\t' + escaped(tags) + '\n';
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/plain_text.hpp"
 #include "consul/services.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/encoding.hpp"
@@ -30,7 +31,7 @@ std::string escaped(std::string_view location) {
 Result<CheckUrl> CheckUrl::parse(std::string_view text) {
     const Error bad_url{Errc::invalid_argument,
                         "a URL must be http[s]://HOST[:PORT][/PATH] in ASCII, without a user or blanks"};
-    const std::string start = tools::in_lower_case(text.substr(0, 8));
+    const std::string start = in_lower_case(text.substr(0, 8));
     CheckUrl url;
     url.uses_tls = start == "https://";
     if (!url.uses_tls && !start.starts_with("http://")) return bad_url;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/options/option_table.hpp"
+#include "base/plain_text.hpp"
 #include "cli/arguments.hpp"
 #include "files/saved_text.hpp"
 #include "text/text_codec.hpp"
@@ -44,7 +45,7 @@ bool has_bare_value(std::string_view text, std::size_t line) {
     const std::size_t equals = text.find('=');
     if (equals == text.npos || text.find_first_of("\"'", equals) != text.npos) return false;
     const std::string_view value = trimmed(text.substr(equals + 1));
-    return !value.empty() && value != "true" && value != "false" && !tools::parse_number<std::int64_t>(value);
+    return !value.empty() && value != "true" && value != "false" && !parse_number<std::int64_t>(value);
 }
 
 // Refuses a key with very many dots. toml++ nests a table for each part of a dotted key, and would

@@ -5,6 +5,7 @@
 
 #include "agent/options/option_row.hpp"
 #include "base/advice.hpp"
+#include "base/plain_text.hpp"
 #include "consul/services.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
@@ -97,7 +98,7 @@ Result<void> use_failover(Options& to, const std::string& text) {
     const std::map<std::string, serf::ConsulFailover> modes{{"verified", serf::ConsulFailover::verified},
                                                             {"any", serf::ConsulFailover::any},
                                                             {"off", serf::ConsulFailover::off}};
-    const auto found = modes.find(tools::in_lower_case(text));
+    const auto found = modes.find(in_lower_case(text));
     if (found == modes.end()) return must_be("verified, any or off", text);
     to.serf.consul.failover = found->second;
     return {};
@@ -162,7 +163,7 @@ Result<void> add_service_check(ConsulOptions& options, const std::string& text) 
     const ServiceValue given =
         CheckUrl::parse(text) ? ServiceValue{"", text} : split_service_value(options.services, text);
     const auto url = CheckUrl::parse(given.value);
-    if (!url && tools::in_lower_case(given.value) != "tcp")
+    if (!url && in_lower_case(given.value) != "tcp")
         return Error{Errc::invalid_argument,
                      "--service-check: must be [NAME:]tcp or [NAME:]URL, with the NAME of a --service; " +
                          url.error().detail};

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "agent/options/serf_config.hpp"
+#include "base/plain_text.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 

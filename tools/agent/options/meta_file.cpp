@@ -2,6 +2,7 @@
 
 #include "agent/options/flag_values.hpp"
 #include "agent/system/error_output.hpp"
+#include "base/plain_text.hpp"
 #include "files/saved_text.hpp"
 
 namespace memberlist::agent {

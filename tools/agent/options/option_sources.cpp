@@ -12,7 +12,7 @@
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
 #include "base/advice.hpp"
-#include "files/saved_text.hpp"
+#include "base/plain_text.hpp"
 #include "files/small_file.hpp"
 
 namespace memberlist::agent {

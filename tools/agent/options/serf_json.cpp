@@ -8,6 +8,7 @@
 #include "agent/system/error_output.hpp"
 #include "base/advice.hpp"
 #include "base/go_duration.hpp"
+#include "base/plain_text.hpp"
 #include "cli/arguments.hpp"
 #include "files/json_text.hpp"
 #include "files/saved_text.hpp"
@@ -119,7 +120,7 @@ void lower_to_our_bound(const SerfSetting& setting, const std::string& origin, s
         const std::uint64_t most = row.range.highest;
         const bool is_time = row.holds<Duration>();
         if (is_time ? parse_go_duration(value) <= Duration(most)
-                    : row.name == "protocol" || tools::parse_number<std::uint64_t>(value) <= most)
+                    : row.name == "protocol" || parse_number<std::uint64_t>(value) <= most)
             return;
         value = is_time ? flag_text(Duration(most)) : flag_text(most);
         complain(origin + " is lowered to " + value + ", the most that this agent allows");
@@ -148,7 +149,7 @@ Result<ConfigEntries> read_serf_json(const std::string& text, const std::string&
     ConfigEntries entries;
     for (const auto& [key, value] : object->items()) {
         const auto setting = std::find_if(settings.begin(), settings.end(),
-                                          [lower = tools::in_lower_case(key)](const SerfSetting& row) {
+                                          [lower = in_lower_case(key)](const SerfSetting& row) {
                                               return !lower.empty() && row.key == lower;
                                           });
         if (setting == settings.end()) return unknown_serf_key(key, path);

@@ -5,6 +5,7 @@
 
 #include "agent/options/options.hpp"
 #include "agent/options/serf_config.hpp"
+#include "base/plain_text.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::agent {
@@ -43,7 +44,7 @@ bool is_a_flag(const CLI::App& ours, const std::string& word) {
 
 // Normalizes the spellings that Go's strconv.ParseBool accepts. Returns other text unchanged.
 std::string as_true_or_false(const std::string& text) {
-    const std::string lower = tools::in_lower_case(text);
+    const std::string lower = in_lower_case(text);
     if (lower == "1" || lower == "t" || lower == "true") return "true";
     return lower == "0" || lower == "f" || lower == "false" ? "false" : text;
 }

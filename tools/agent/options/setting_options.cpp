@@ -3,6 +3,7 @@
 
 #include "agent/options/option_row.hpp"
 #include "api/settings.hpp"
+#include "base/plain_text.hpp"
 #include "serf/settings.hpp"
 #include "text/text_codec.hpp"
 
@@ -85,7 +86,7 @@ Result<void> use_limit(Options& to, const std::string& text) {
     std::string names;
     for (const Setting<NodeLimits>& row : settings::of_limits) {
         names.append(names.empty() ? "" : ", ").append(row.name);
-        if (row.name != tools::in_lower_case(name)) continue;
+        if (row.name != in_lower_case(name)) continue;
         const auto value = parse_setting(row, text.substr(equals + 1));
         if (!value) return Error{Errc::invalid_argument, "limits." + name + ' ' + value.error().message()};
         row.set(to.config.limits, *value);

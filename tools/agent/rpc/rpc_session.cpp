@@ -5,8 +5,8 @@
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/secret.hpp"
+#include "base/plain_text.hpp"
 #include "base/seams/leave_error.hpp"
-#include "files/saved_text.hpp"
 
 namespace memberlist::agent {
 

@@ -11,6 +11,7 @@
 #include <set>
 #include <thread>
 
+#include "base/plain_text.hpp"
 #include "os/sockets.hpp"
 
 namespace memberlist::agent {
@@ -142,12 +143,6 @@ Sockets sockets_in(const std::vector<fs::path>& folders) {
     return found;
 }
 
-std::string joined(const std::set<std::string>& paths) {
-    std::string text;
-    for (const std::string& path : paths) text += (text.empty() ? "" : ", ") + path;
-    return text;
-}
-
 std::pair<std::uint64_t, std::uint64_t> identity_of(const std::string& path) {
     struct stat file {};
     if (::lstat(path.c_str(), &file) != 0) return {};
@@ -185,14 +180,15 @@ Result<std::string> find_agent(const std::vector<fs::path>& folders) {
     const Sockets found = sockets_in(folders);
     if (found.open.size() == 1) return *found.open.begin();
     if (!found.open.empty())
-        return fail("several agents are running: " + joined(found.open) + "; choose one with --control PATH");
+        return fail("several agents are running: " + joined(found.open, ", ") +
+                    "; choose one with --control PATH");
     if (!found.forbidden.empty())
-        return fail("permission denied for the socket of the running agent (" + joined(found.forbidden) +
-                    "). Run the command as root or as the agent's user");
+        return fail("permission denied for the socket of the running agent (" +
+                    joined(found.forbidden, ", ") + "). Run the command as root or as the agent's user");
     if (!found.foreign.empty())
-        return fail("found only sockets of other users (" + joined(found.foreign) +
+        return fail("found only sockets of other users (" + joined(found.foreign, ", ") +
                     "). If you trust one, choose it with --control PATH");
-    const std::string places = joined(std::set<std::string>(folders.begin(), folders.end()));
+    const std::string places = joined(std::set<std::string>(folders.begin(), folders.end()), ", ");
     return fail("no running agent found" + (places.empty() ? "" : " in " + places) +
                 ". If the agent was started with --control PATH, repeat that option here");
 }

@@ -3,6 +3,7 @@
 #include <array>
 #include <deque>
 
+#include "base/plain_text.hpp"
 #include "sim/chaos/convergence_bound.hpp"
 #include "sim/cluster/agreement.hpp"
 #include "sim/joins/join_site.hpp"
@@ -36,11 +37,7 @@ struct JoiningNode final : AdmissionPolicy {
     std::uint32_t boots = 0;
 };
 
-std::string seeds_text(const std::vector<std::string>& seeds) {
-    std::string text;
-    for (const std::string& seed : seeds) text += (text.empty() ? "" : ", ") + seed;
-    return "[" + text + "]";
-}
+std::string seeds_text(const std::vector<std::string>& seeds) { return "[" + joined(seeds, ", ") + "]"; }
 
 class JoinRun {
 public:

@@ -5,6 +5,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/plain_text.hpp"
 #include "core/state/timing_profiles.hpp"
 
 namespace memberlist::sim {
@@ -83,9 +84,7 @@ const std::map<std::string_view, ScenarioParser::Verb>& ScenarioParser::verbs() 
 }
 
 std::string ScenarioParser::verb_names() {
-    std::string names;
-    for (const auto& entry : verbs()) names += (names.empty() ? "" : ", ") + std::string(entry.first);
-    return names;
+    return joined(verbs(), ", ", [](const auto& entry) { return entry.first; });
 }
 
 std::string ScenarioParser::normalized(const std::string& text) {
@@ -120,8 +119,7 @@ ScenarioParser::Step ScenarioParser::tries(Words& words) {
 
 ScenarioParser::Step ScenarioParser::timing(Words& words) {
     require_setup(words);
-    std::string name = words.word("lan, wan or local");
-    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string name = in_lower_case(words.word("lan, wan or local"));
     core::SwimConfig& swim = scenario_.setup.swim;
     swim = {};
     if (name == "local") {
@@ -376,9 +374,7 @@ ScenarioParser::Step ScenarioParser::expect(Words& words) {
         const std::string what = words.word("a counter");
         const auto& counters = ScenarioRunner::counters();
         if (std::count(counters.begin(), counters.end(), what) == 0) {
-            std::string names;
-            for (const auto& name : counters) names += (names.empty() ? "" : ", ") + name;
-            words.fail("unknown counter '" + what + "'; counters are " + names);
+            words.fail("unknown counter '" + what + "'; counters are " + joined(counters, ", "));
         }
         const auto wanted = is_some ? std::nullopt : std::optional<std::uint64_t>(0);
         return [what, wanted](ScenarioRunner& runner) { runner.expect_count(what, wanted); };

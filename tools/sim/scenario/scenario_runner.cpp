@@ -3,17 +3,15 @@
 #include <algorithm>
 #include <array>
 
+#include "base/plain_text.hpp"
+
 namespace memberlist::sim {
 
 namespace {
 
 Bytes key_of(std::uint8_t number) { return Bytes(32, number); }
 
-std::string text_of(const History& history) {
-    std::string text;
-    for (const std::string& word : history) text += (text.empty() ? "" : " ") + word;
-    return "'" + text + "'";
-}
+std::string text_of(const History& history) { return "'" + joined(history, " ") + "'"; }
 
 }  // namespace
 
