@@ -5,7 +5,7 @@
 
 #include "base/assert.hpp"
 #include "base/fork.hpp"
-#include "net/raw_address.hpp"
+#include "os/raw_address.hpp"
 
 namespace memberlist::net {
 
@@ -24,8 +24,8 @@ Error bind_error(const char* protocol, const SocketAddress& address, const std::
 
 Socket open_bound(const Strand& strand, const SocketAddress& address, Socket::Kind kind,
                   std::error_code& error) {
-    const int family = address_family(address.ip);
-    const auto raw = to_raw(address, family);
+    const int family = os::address_family(address.ip);
+    const auto raw = os::to_raw(address, family);
     MEMBERLIST_ASSERT(raw.has_value());
     Socket socket = strand.open(family, kind, error);
     const os::Socket handle = socket.handle();

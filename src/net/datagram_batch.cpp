@@ -26,7 +26,7 @@ std::span<const InboundDatagram> ReceiveBatch::receive(os::Socket socket, std::e
     const std::size_t count = os::receive_datagrams(socket, places_, datagram_bytes_max, error);
     if (error && is_nothing_there(error)) error.clear();
     for (const os::Datagram& datagram : std::span(places_).first(count))
-        received_.push_back({from_raw(datagram.peer), {datagram.bytes, datagram.size}});
+        received_.push_back({os::from_raw(datagram.peer), {datagram.bytes, datagram.size}});
     return received_;
 }
 
@@ -34,7 +34,7 @@ SendResult send_batch(os::Socket socket, int family, std::span<const OutboundDat
     std::array<os::Datagram, ReceiveBatch::datagrams_max> batch;
     std::size_t count = 0;
     for (; count < std::min(datagrams.size(), batch.size()); ++count) {
-        const auto to = to_raw(datagrams[count].to, family);
+        const auto to = os::to_raw(datagrams[count].to, family);
         if (!to) break;
         const BytesView payload = datagrams[count].payload;
         batch[count] = {to->storage, to->size, const_cast<std::uint8_t*>(payload.data()), payload.size()};

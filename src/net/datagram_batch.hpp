@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "net/datagram.hpp"
-#include "net/raw_address.hpp"
+#include "os/raw_address.hpp"
 
 namespace memberlist::net {
 

@@ -12,8 +12,8 @@
 #include "base/deadline.hpp"
 #include "endpoint/operation.hpp"
 #include "frame/stream_writer.hpp"
-#include "net/raw_address.hpp"
 #include "net/steady_now.hpp"
+#include "os/raw_address.hpp"
 #include "security/system_entropy.hpp"
 #include "wire/encode.hpp"
 #include "wire/label.hpp"
@@ -84,7 +84,7 @@ public:
 private:
     using Stream = asio::generic::stream_protocol::socket;
 
-    Result<void> dial_and_write(Stream& stream, const RawAddress& to, BytesView framed);
+    Result<void> dial_and_write(Stream& stream, const os::RawAddress& to, BytesView framed);
     Error interruption() const { return context_->stopped() ? Errc::shutting_down : Errc::timed_out; }
 
     DirectSender& sender_;
@@ -117,8 +117,8 @@ Result<Bytes> DirectSender::Call::frame(BytesView payload) {
 
 Result<void> DirectSender::Call::deliver(const SocketAddress& to, BytesView framed) {
     ++counts_.dials;
-    OpenSocket& socket = socket_.emplace_back(address_family(to.ip));
-    const auto raw = to_raw(to, socket.family);
+    OpenSocket& socket = socket_.emplace_back(os::address_family(to.ip));
+    const auto raw = os::to_raw(to, socket.family);
     MEMBERLIST_ASSERT(raw.has_value());
     // Asio only borrows the socket. If it cannot give it back, as on old versions of Windows, it
     // closes the socket itself.
@@ -134,7 +134,7 @@ Result<void> DirectSender::Call::deliver(const SocketAddress& to, BytesView fram
     return dial_and_write(stream, *raw, framed);
 }
 
-Result<void> DirectSender::Call::dial_and_write(Stream& stream, const RawAddress& to, BytesView framed) {
+Result<void> DirectSender::Call::dial_and_write(Stream& stream, const os::RawAddress& to, BytesView framed) {
     const Duration timeout = sender_.config_.streams.timeout;
     TimePoint due = std::min(end_, steady_now() + timeout);
     std::optional<std::error_code> outcome;

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/plain_text.hpp"
-#include "net/raw_address.hpp"
+#include "os/raw_address.hpp"
 
 namespace memberlist::net {
 
@@ -13,17 +13,17 @@ namespace {
 // looks up the route, and sends nothing.
 std::optional<IpAddress> source_towards(const char* remote) {
     const SocketAddress to{.ip = *IpAddress::parse(remote), .port = 9};
-    const int family = address_family(to.ip);
+    const int family = os::address_family(to.ip);
     const os::Socket descriptor = os::open_socket(family, SOCK_DGRAM);
     if (descriptor == os::no_socket) return std::nullopt;
-    const auto raw = to_raw(to, family);
+    const auto raw = os::to_raw(to, family);
     sockaddr_storage source{};
     socklen_t size = sizeof source;
     const bool is_known =
         ::connect(descriptor, reinterpret_cast<const sockaddr*>(&raw->storage), raw->size) == 0 &&
         ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&source), &size) == 0;
     os::close_socket(descriptor);
-    return is_known ? std::optional(from_raw(source).ip) : std::nullopt;
+    return is_known ? std::optional(os::from_raw(source).ip) : std::nullopt;
 }
 
 }  // namespace
@@ -31,7 +31,7 @@ std::optional<IpAddress> source_towards(const char* remote) {
 std::vector<HostAddress> host_addresses(bool needs_carrier) {
     std::vector<HostAddress> addresses;
     for (os::InterfaceAddress& entry : os::interface_addresses()) {
-        const SocketAddress address = from_raw(entry.address);
+        const SocketAddress address = os::from_raw(entry.address);
         if (address.scope_id == 0 && (entry.has_carrier || !needs_carrier))
             addresses.push_back({std::move(entry.name), address.ip, entry.prefix_bits});
     }

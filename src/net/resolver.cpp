@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <deque>
 #include <new>
 #include <sstream>
@@ -11,9 +10,9 @@
 
 #include "base/fork.hpp"
 #include "base/start_thread.hpp"
-#include "net/raw_address.hpp"
 #include "net/srv_lookup.hpp"
 #include "os/input_files.hpp"
+#include "os/raw_address.hpp"
 #include "os/service_records.hpp"
 
 namespace memberlist::net {
@@ -21,26 +20,6 @@ namespace memberlist::net {
 namespace {
 
 constexpr std::chrono::milliseconds memory_pause{100};
-
-// An error's text has only the system's reason. look_up() turns that into a whole sentence.
-Result<std::vector<SocketAddress>> look_up_host(const std::string& host, std::uint16_t port) {
-    addrinfo hints{};
-    hints.ai_family = AF_UNSPEC;
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* list = nullptr;
-    const int result = ::getaddrinfo(host.c_str(), nullptr, &hints, &list);
-    if (result != 0) return Error{Errc::resolve_failed, ::gai_strerror(result)};
-    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, &::freeaddrinfo);
-
-    std::vector<SocketAddress> addresses;
-    for (const addrinfo* entry = list; entry != nullptr; entry = entry->ai_next) {
-        sockaddr_storage storage{};
-        std::memcpy(&storage, entry->ai_addr, std::min<std::size_t>(entry->ai_addrlen, sizeof storage));
-        addresses.push_back(from_raw(storage));
-        addresses.back().port = port;
-    }
-    return addresses;
-}
 
 // Returns the content of the hosts file, or an empty text if there is no such file. Avoids
 // std::ifstream, whose descriptor would not be closed on exec.
@@ -63,7 +42,7 @@ Result<std::vector<SocketAddress>> look_up_targets(const std::string& service) {
     auto targets = look_up_service(service, rng);
     if (!targets) return targets.error();
     std::istringstream hosts(read_hosts_file());
-    const HostLookup lookup{.hosts = parse_hosts(hosts), .look_up = look_up_host, .elapsed = [start] {
+    const HostLookup lookup{.hosts = parse_hosts(hosts), .look_up = os::look_up_host, .elapsed = [start] {
                                 return std::chrono::steady_clock::now() - start;
                             }};
     return addresses_of_targets(std::move(*targets), lookup, rng);
@@ -72,7 +51,7 @@ Result<std::vector<SocketAddress>> look_up_targets(const std::string& service) {
 }  // namespace
 
 Result<std::vector<SocketAddress>> look_up(const endpoint::Seed& seed) {
-    auto found = seed.is_service() ? look_up_targets(seed.host) : look_up_host(seed.host, seed.port);
+    auto found = seed.is_service() ? look_up_targets(seed.host) : os::look_up_host(seed.host, seed.port);
     if (!found) return seed.resolve_error(found.error().message());
     if (seed.has_service_prefix && seed.has_port) {
         for (SocketAddress& address : *found) address.port = seed.port;

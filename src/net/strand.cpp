@@ -1,14 +1,14 @@
 #include "net/strand.hpp"
 
 #include "base/assert.hpp"
-#include "net/raw_address.hpp"
+#include "os/raw_address.hpp"
 
 namespace memberlist::net {
 
-SocketAddress Socket::local_address() const { return from_raw(os::local_address(handle())); }
+SocketAddress Socket::local_address() const { return os::from_raw(os::local_address(handle())); }
 
 void Socket::connect(const SocketAddress& to, WaitHandler handler) {
-    const auto raw = to_raw(to, address_family(to.ip));
+    const auto raw = os::to_raw(to, os::address_family(to.ip));
     MEMBERLIST_ASSERT(raw.has_value());
     parts_->socket->connect(&raw->storage, static_cast<std::size_t>(raw->size), std::move(handler));
 }
@@ -42,7 +42,7 @@ Socket Strand::accept(const Socket& listening, SocketAddress& from, std::error_c
     sockaddr_storage peer{};
     const os::Socket handle = os::accept_socket(listening.handle(), peer, error);
     if (error) return {};
-    from = from_raw(peer);
+    from = os::from_raw(peer);
     return adopt(handle, peer.ss_family, Socket::Kind::stream, error);
 }
 

@@ -1,6 +1,6 @@
 #include "net/stream_connection.hpp"
 
-#include "net/raw_address.hpp"
+#include "os/raw_address.hpp"
 
 namespace memberlist::net {
 
@@ -40,7 +40,7 @@ void StreamConnection::dial(const SocketAddress& to) {
 }
 
 void StreamConnection::open_and_connect(const SocketAddress& to, std::error_code& error) {
-    const int family = address_family(to.ip);
+    const int family = os::address_family(to.ip);
     socket_ = strand_.open(family, Socket::Kind::stream, error);
     if (error) {  // probably for lack of descriptors
         lingering_.close_all();

@@ -22,5 +22,5 @@ else()
     endif()
 endif()
 
-memberlist_module(os SOURCES ${sources} LINKS ${libraries})
+memberlist_module(os SOURCES raw_address.cpp ${sources} LINKS ${libraries})
 set(memberlist_os_libraries ${libraries} PARENT_SCOPE)

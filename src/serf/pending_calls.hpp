@@ -1,5 +1,6 @@
 // PendingCalls: remembers which of the application's calls wait for Serf's core. The node keeps
-// their completions (base/seams/layer_calls.hpp), so an id may be that of an operation that is over.
+// their completions (base/seams/layer_calls.hpp), so an id may be that of an operation that is
+// over.
 //
 // Not thread-safe. Only abort() calls or destroys a handler. The other functions hand handlers out,
 // so the owner can call them after releasing its lock.

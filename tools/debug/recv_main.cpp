@@ -153,7 +153,7 @@ ExitCode run_with(asio::io_context& io, const Opened& receiver, const RecvOption
 ExitCode run(const RecvOptions& options) {
     asio::io_context io;
     const auto route = options.route.open(true);
-    const auto addresses = resolve(io, options.bind, default_port(options.route.framing));
+    const auto addresses = resolve(options.bind, default_port(options.route.framing));
     if (!route || !addresses) {
         complain(program, route ? "--bind: " + addresses.error().message() : route.error().message());
         return ExitCode::usage;

@@ -132,7 +132,8 @@ asio::awaitable<bool> MemberPinger::ask(Question question) {
     const std::uint32_t number = log_.open(question.answerer);
     Waiting waiting{asio::steady_timer(io_)};
     waiting_[number] = &waiting;
-    // With another transport than UDP, each packet can stall the member (node_client/packet_socket.hpp).
+    // With another transport than UDP, each packet can stall the member
+    // (node_client/packet_socket.hpp).
     const std::uint32_t attempts = settings_.route.framing ? 1 : question.attempts;
     const Duration round_trip = (question.answerer == Answerer::member ? 1 : 2) * log_.fastest_answer();
     for (std::uint32_t attempt = 0; attempt < attempts && !waiting.is_answered; ++attempt) {

@@ -9,8 +9,8 @@
 // firewall apart. It also measures the stalls of its own process, which look like slow members.
 //
 // If the cluster's transport has no UDP, it asks only over TCP streams, so it tests no paths
-// between members and hears no gossip. node_client/packet_socket.hpp says what a packet would cost the
-// members.
+// between members and hears no gossip. node_client/packet_socket.hpp says what a packet would cost
+// the members.
 #pragma once
 
 #include "doctor/observations.hpp"

@@ -5,6 +5,7 @@
 #include "base/advice.hpp"
 #include "base/plain_text.hpp"
 #include "net/resolver.hpp"
+#include "os/raw_address.hpp"
 #include "transports/link.hpp"
 
 namespace memberlist::tools {
@@ -34,23 +35,15 @@ SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port) {
     return transports::address_of({ip, port});
 }
 
-Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,
-                                           std::uint16_t default_port) {
+Result<std::vector<SocketAddress>> resolve(const std::string& text, std::uint16_t default_port) {
     const auto parts = HostPort::parse(text);
     if (!parts) return parts.error();
-    asio::ip::udp::resolver resolver(io);
-    std::error_code error;
-    const auto found = resolver.resolve(parts->host, "", error);
-    if (error || found.empty()) {
-        return Error{Errc::resolve_failed, "cannot resolve '" + parts->host +
-                                               "': " + (error ? error.message() : "the host has no address")};
-    }
-    std::vector<SocketAddress> addresses;
-    for (const auto& entry : found)
-        addresses.push_back(socket_address(entry.endpoint().address(), parts->port.value_or(default_port)));
-    std::stable_partition(addresses.begin(), addresses.end(),
+    auto found = os::look_up_host(parts->host, parts->port.value_or(default_port));
+    if (!found)
+        return Error{Errc::resolve_failed, "cannot resolve '" + parts->host + "': " + found.error().detail};
+    std::stable_partition(found->begin(), found->end(),
                           [](const SocketAddress& any) { return any.ip.is_v4(); });
-    return addresses;
+    return found;
 }
 
 std::vector<std::string> split_seeds(std::string_view text, bool requires_names) {

@@ -18,8 +18,7 @@ SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port);
 // Resolves "HOST", "HOST:PORT" or "[V6]:PORT" to the addresses of the host, at least one. IPv4
 // comes first, because a node at 0.0.0.0 may not listen on IPv6. `default_port` applies if `text`
 // has no port.
-Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,
-                                           std::uint16_t default_port = 7946);
+Result<std::vector<SocketAddress>> resolve(const std::string& text, std::uint16_t default_port = 7946);
 
 // Splits a list of seeds at its commas. A node's name may have commas, too, so "a,b/host" is
 // ambiguous. It stays one seed only if "a" cannot be a seed by itself: either "a" is not a valid

@@ -1,6 +1,6 @@
 // The calls with which Serf and Consul's client build their own operations on a node, so that these
-// have the ids, cancellations and ends of Memberlist's. base/seams/upper_layer.hpp has the protocol's
-// side.
+// have the ids, cancellations and ends of Memberlist's. base/seams/upper_layer.hpp has the
+// protocol's side.
 //
 // Not a public interface. The functions are exported only because Serf is a library of its own.
 #pragma once

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "memberlist/address.hpp"
+#include "os/raw_address.hpp"
 
 namespace memberlist::serf::rpc {
 
@@ -12,21 +13,16 @@ namespace {
 constexpr std::uint16_t usual_port = 7373;   // as in Go
 constexpr std::size_t waiting_max = 65'536;  // the most stream records that may wait to be read
 
-struct Addresses {
-    addrinfo* first = nullptr;
-    ~Addresses() {
-        if (first != nullptr) ::freeaddrinfo(first);
-    }
-};
-
-Socket connect(const addrinfo& address) {
+Socket connect(const SocketAddress& address) {
     constexpr std::chrono::seconds limit{10};  // as in Go
-    Socket socket(os::open_socket(address.ai_family, SOCK_STREAM));
+    const int family = os::address_family(address.ip);
+    const auto raw = os::to_raw(address, family);
+    Socket socket(os::open_socket(family, SOCK_STREAM));
     const os::Socket native = socket.descriptor();
-    if (!socket.is_open() || os::limit_sending(native, limit) ||
+    if (!raw || !socket.is_open() || os::limit_sending(native, limit) ||
         os::set_option(native, IPPROTO_TCP, TCP_NODELAY, 1) ||
         os::set_option(native, SOL_SOCKET, SO_KEEPALIVE, 1) ||
-        ::connect(native, address.ai_addr, static_cast<socklen_t>(address.ai_addrlen)) != 0)
+        ::connect(native, reinterpret_cast<const sockaddr*>(&raw->storage), raw->size) != 0)
         socket.close();
     return socket;
 }
@@ -36,17 +32,15 @@ Socket connect(const addrinfo& address) {
 Result<std::unique_ptr<ClientConnection>> ClientConnection::open(const std::string& address) {
     const auto parts = HostPort::parse(address);
     if (!parts) return parts.error();
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    Addresses found;
-    const std::string port = std::to_string(parts->port.value_or(usual_port));
-    if (const int error = ::getaddrinfo(parts->host.c_str(), port.c_str(), &hints, &found.first); error != 0)
-        return Error{Errc::resolve_failed, parts->host + ": " + ::gai_strerror(error)};
-    for (const addrinfo* next = found.first; next != nullptr; next = next->ai_next) {
-        if (Socket socket = connect(*next); socket.is_open())
+    const std::uint16_t port = parts->port.value_or(usual_port);
+    const auto found = os::look_up_host(parts->host, port);
+    if (!found) return Error{Errc::resolve_failed, parts->host + ": " + found.error().detail};
+    for (const SocketAddress& candidate : *found) {
+        if (Socket socket = connect(candidate); socket.is_open())
             return std::unique_ptr<ClientConnection>(new ClientConnection(std::move(socket)));
     }
-    return Error{Errc::no_response, "no agent accepts connections at " + parts->host + ':' + port};
+    return Error{Errc::no_response,
+                 "no agent accepts connections at " + parts->host + ':' + std::to_string(port)};
 }
 
 Result<ClientConnection::Reply> ClientConnection::call(std::string_view command, const Value& body,

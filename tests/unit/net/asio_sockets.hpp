@@ -8,12 +8,12 @@
 #include "base/assert.hpp"
 #include "memberlist/asio.hpp"
 #include "net/bound_sockets.hpp"
-#include "net/raw_address.hpp"
+#include "os/raw_address.hpp"
 
 namespace memberlist::net {
 
 inline asio::ip::tcp::endpoint to_tcp_endpoint(const SocketAddress& address) {
-    const auto raw = to_raw(address, address_family(address.ip));
+    const auto raw = os::to_raw(address, os::address_family(address.ip));
     MEMBERLIST_ASSERT(raw.has_value());
     asio::ip::tcp::endpoint endpoint;
     const auto size = static_cast<std::size_t>(raw->size);

@@ -14,13 +14,13 @@ namespace {
 class BoundUdp {
 public:
     BoundUdp() : descriptor_(::socket(AF_INET, SOCK_DGRAM, 0)) {
-        const auto any_port = to_raw(*SocketAddress::parse("127.0.0.1:0"), AF_INET);
+        const auto any_port = os::to_raw(*SocketAddress::parse("127.0.0.1:0"), AF_INET);
         sockaddr_storage bound{};
         socklen_t size = sizeof bound;
         REQUIRE(::bind(descriptor_, reinterpret_cast<const sockaddr*>(&any_port->storage), any_port->size) ==
                 0);
         REQUIRE(::getsockname(descriptor_, reinterpret_cast<sockaddr*>(&bound), &size) == 0);
-        address_ = from_raw(bound);
+        address_ = os::from_raw(bound);
     }
     ~BoundUdp() { ::close(descriptor_); }
     BoundUdp(const BoundUdp&) = delete;

@@ -26,8 +26,7 @@ constexpr const char* token_variable = "MEMBERLIST_HTTP_TOKEN";
 
 Result<serf::rpc::Socket> connect_over_tcp(const std::string& address) {
     constexpr timeval connect_timeout{.tv_sec = 10, .tv_usec = 0};
-    asio::io_context io;
-    const auto resolved = tools::resolve(io, address);
+    const auto resolved = tools::resolve(address);
     if (!resolved) return resolved.error();
     int reason = 0;
     for (const SocketAddress& candidate : *resolved) {

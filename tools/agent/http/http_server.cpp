@@ -25,8 +25,7 @@ WebServer::Options answered_by(Routes& routes, WebServer::Options options) {
 
 Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options, CommandContext node,
                                                      HttpTimeouts timeouts) {
-    asio::io_context io;
-    const auto resolved = tools::resolve(io, options.address);
+    const auto resolved = tools::resolve(options.address);
     if (!resolved) return resolved.error();
     auto dual_stack = listen_on_ipv6_if_needed(resolved->front(), node.list.local_node().address.ip,
                                                Families::both, "--http");

@@ -39,8 +39,7 @@ RpcServer::RpcServer(rpc::Socket listener, std::size_t clients_max) : clients_ma
 
 Result<std::unique_ptr<RpcServer>> RpcServer::open(const std::string& address, bool has_key,
                                                    std::size_t clients_max) {
-    asio::io_context io;
-    const auto resolved = tools::resolve(io, address, usual_port);
+    const auto resolved = tools::resolve(address, usual_port);
     if (!resolved) return resolved.error();
     if (!resolved->front().ip.is_loopback() && !has_key)
         return Error{Errc::invalid_argument,

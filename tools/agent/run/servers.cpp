@@ -48,8 +48,7 @@ Result<void> check_servers(const Options& options) {
                          options.sources.origin_of("--control", path) + ": " + usable.error().message()};
     }
     if (options.http.address.empty()) return {};
-    asio::io_context io;
-    const auto resolved = tools::resolve(io, options.http.address);
+    const auto resolved = tools::resolve(options.http.address);
     const auto socket = resolved ? listen_on(resolved->front()) : resolved.error();
     return socket ? Result<void>() : http_refused(options, socket.error());
 }

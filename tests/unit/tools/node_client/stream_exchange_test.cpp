@@ -9,8 +9,7 @@ namespace memberlist::tools {
 
 TEST_CASE("a host without a port has that of memberlist nodes, and its IPv4 address comes first",
           "[tools][loopback]") {
-    asio::io_context io;
-    const auto addresses = resolve(io, "localhost");
+    const auto addresses = resolve("localhost");
     REQUIRE(addresses);
     CHECK(addresses->front().to_string() == "127.0.0.1:7946");
 }

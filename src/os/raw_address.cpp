@@ -1,8 +1,10 @@
-#include "net/raw_address.hpp"
+#include "os/raw_address.hpp"
 
+#include <algorithm>
 #include <cstring>
+#include <memory>
 
-namespace memberlist::net {
+namespace memberlist::os {
 
 namespace {
 
@@ -64,4 +66,23 @@ SocketAddress from_raw(const sockaddr_storage& storage) {
     return address;
 }
 
-}  // namespace memberlist::net
+Result<std::vector<SocketAddress>> look_up_host(const std::string& host, std::uint16_t port) {
+    addrinfo hints{};
+    hints.ai_family = AF_UNSPEC;
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* list = nullptr;
+    const int result = ::getaddrinfo(host.c_str(), nullptr, &hints, &list);
+    if (result != 0) return Error{Errc::resolve_failed, ::gai_strerror(result)};
+    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, &::freeaddrinfo);
+
+    std::vector<SocketAddress> addresses;
+    for (const addrinfo* entry = list; entry != nullptr; entry = entry->ai_next) {
+        sockaddr_storage storage{};
+        std::memcpy(&storage, entry->ai_addr, std::min<std::size_t>(entry->ai_addrlen, sizeof storage));
+        addresses.push_back(from_raw(storage));
+        addresses.back().port = port;
+    }
+    return addresses;
+}
+
+}  // namespace memberlist::os
