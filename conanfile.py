@@ -49,6 +49,7 @@ class Memberlist(ConanFile):
             (self.options.status, "prometheus-cpp/[>=1.0 <2]"),
             (self.options.transports, "snappy/[>=1.1 <2]"),
             (self.options.transports, "protozero/[>=1.7 <2]"),
+            (self.options.consul, "zlib/[>=1.2.11 <2]"),
             (self.options.consul and not self.options.boost_asio, "boost/[>=1.74 <2]"),
             (self.options.boost_asio, "boost/[>=1.81 <2]"),  # only for programs that link memberlist::boost_asio
             (self.options.serf or self.options.status, "nlohmann_json/[>=3.11 <4]"),

@@ -65,7 +65,7 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS
 # The suggested ones bring almost a hundred packages, and only programs that include asio.hpp,
 # boost_asio.hpp, status.hpp or transports.hpp need them.
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS libre2-dev)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_SUGGESTS "libasio-dev, libboost-dev (>= 1.81) | libboost1.81-dev, libsnappy-dev, prometheus-cpp-dev")
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_SUGGESTS "libasio-dev, libboost-dev (>= 1.81) | libboost1.81-dev, libsnappy-dev, prometheus-cpp-dev, zlib1g-dev")
 debian_package(TOOLS memberlist-tools net "agent and debugging tools for memberlist clusters"
     "${about}This package has memberlist-agent, which runs one member, with its systemd\nunit, programs that show what is on the wire, and the operator's guide.")
 

@@ -57,6 +57,17 @@ build_openssl() {
     touch "$tree/complete"
 }
 
+# build_zlib PREFIX: its CMake file cannot leave out the shared library.
+build_zlib() {
+    local tree=$1/trees/zlib
+    [[ ! -e "$tree/complete" ]] || return 0
+    unpack_sources zlib
+    mkdir -p "$tree"
+    (cd "$tree" && CC=$cc AR=$ar RANLIB=$ranlib CFLAGS="-O2 -fPIC" "$folder/sources/zlib/configure" --static --prefix="$1" >log)
+    run_stoppable make -s -C "$tree" install >>"$tree/log"
+    touch "$tree/complete"
+}
+
 # build_library PREFIX PACKAGE[/FOLDER] SETTING...: for a source package that builds with CMake.
 build_library() {
     local tree=$1/trees/${2%%/*}

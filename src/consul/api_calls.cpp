@@ -36,15 +36,6 @@ bool is_word_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
 }
 
-std::string url_encoded(std::string_view text) {
-    std::string encoded;
-    for (const char c : text) {
-        const std::string letter(1, c);
-        encoded += is_word_letter(c) ? letter : '%' + to_hex(as_bytes(letter));
-    }
-    return encoded;
-}
-
 std::string in_quotes(std::string_view text) { return render_text(text, name_bytes_shown, TextForm::quoted); }
 
 std::string target_of(const std::string& path, const serf::Tags& tags) {

@@ -11,7 +11,6 @@ namespace memberlist::consul {
 using Json = nlohmann::json;
 
 bool is_word_letter(char c);
-std::string url_encoded(std::string_view text);
 std::string in_quotes(std::string_view text);
 
 // "/v1/PATH", with the datacenter and the partition of a node that has `tags`.

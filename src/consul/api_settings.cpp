@@ -92,7 +92,8 @@ std::string ApiSettings::encode(const HttpRequest& request) const {
         if (login.find(':') == login.npos) login += ':';  // a user without a password
         fields["Authorization"] = "Basic " + to_base64(as_bytes(login));
     }
-    return encode_request({path_prefix_ + request.target, request.body}, fields);
+    return encode_request(request.body.empty() ? "GET" : "PUT", path_prefix_ + request.target, fields,
+                          request.body);
 }
 
 Result<std::shared_ptr<transports::Tls>> ApiSettings::tls_for(const std::string& name) {

@@ -1,5 +1,10 @@
 #include "consul/http_text.hpp"
 
+#define ZLIB_CONST
+#include <zlib.h>
+
+#include <algorithm>
+#include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
@@ -7,8 +12,7 @@
 #include <utility>
 
 #include "base/plain_text.hpp"
-#include "consul/failover.hpp"
-#include "consul/gzip.hpp"
+#include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::consul {
@@ -17,33 +21,43 @@ namespace http = boost::beast::http;
 
 namespace {
 
-HttpAnswer answer_of(const HttpHead& head, std::string body) {
+constexpr std::string_view protocol_name = "HTTP/";
+
+Error not_http() { return {Errc::malformed_message, "the answer is not HTTP"}; }
+
+HttpAnswer answer_of(const http::response_header<>& head, std::string body) {
+    const auto field = [&](const char* name) { return std::string(head[name]); };
     // The time since the last contact with a leader is capped against overflow: a server that has
     // never had one reports Go's longest duration.
     constexpr std::uint64_t year_ms = std::uint64_t{365} * 24 * 3'600 * 1'000;
     const std::uint64_t contact_ms =
-        std::min(parse_number<std::uint64_t>(head.field("x-consul-lastcontact")).value_or(0), year_ms);
-    return {.status = head.status,
+        std::min(parse_number<std::uint64_t>(field("x-consul-lastcontact")).value_or(0), year_ms);
+    return {.status = head.result_int(),
             .body = std::move(body),
-            .index = parse_number<std::uint64_t>(head.field("x-consul-index")),
-            .is_filtered = head.field("x-consul-results-filtered-by-acls") == "true",
-            .location = head.field("location"),
+            .index = parse_number<std::uint64_t>(field("x-consul-index")),
+            .is_filtered = field("x-consul-results-filtered-by-acls") == "true",
+            .location = field("location"),
             .since_leader = std::chrono::milliseconds(contact_ms),
-            .is_compressed = in_lower_case(head.field("content-encoding")) == "gzip",
-            .is_copy = head.field("x-consul-effective-consistency") == "stale",
-            .lacks_leader = head.field("x-consul-knownleader") == "false",
-            .denies_by_default = head.field("x-consul-default-acl-policy") == "deny"};
+            .is_compressed = in_lower_case(field("content-encoding")) == "gzip",
+            .is_copy = field("x-consul-effective-consistency") == "stale",
+            .lacks_leader = field("x-consul-knownleader") == "false",
+            .denies_by_default = field("x-consul-default-acl-policy") == "deny"};
 }
 
-// Builds a head that Beast's parser accepts, with only the fields that say where the body ends and
-// whether the connection stays open.
-std::string framing_of(const HttpHead& head) {
-    std::string text =
-        (head.is_version_1_0 ? "HTTP/1.0 " : "HTTP/1.1 ") + std::to_string(head.status) + " -\r\n";
-    for (const std::string name : {"connection", "content-length", "transfer-encoding"}) {
-        if (head.fields.contains(name)) text += name + ": " + head.field(name) + "\r\n";
-    }
-    return text + "\r\n";
+// Consul's checks pass servers that Beast refuses (Go: net/http ReadResponse): with bare line
+// feeds, a status without a reason, or fields that are long or have odd names. So Beast gets each
+// line of a head in its strictest form, and only the fields that we read.
+std::string for_beast(std::string_view line, bool is_first) {
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (is_first)
+        return std::string(line.starts_with("HTTP/1.0") ? "HTTP/1.0 " : "HTTP/1.1 ")
+            .append(trimmed(line.substr(std::min(line.find(' '), line.size()))))
+            .append(" reason\r\n");
+    constexpr std::array used{"connection:",        "content-length:", "content-encoding:",
+                              "transfer-encoding:", "location:",       "x-consul-"};
+    const std::string lower = in_lower_case(line);
+    const bool is_used = std::ranges::any_of(used, [&](const char* name) { return lower.starts_with(name); });
+    return is_used || line.empty() ? std::string(line) + "\r\n" : "";
 }
 
 Error too_large(std::size_t bytes_max) {
@@ -59,9 +73,25 @@ bool may_lack_leader(const Error& error) {
 
 Result<HttpAnswer> decompressed(HttpAnswer answer, std::size_t bytes_max) {
     if (!std::exchange(answer.is_compressed, false)) return answer;
-    auto text = gunzip(answer.body, bytes_max);
-    if (!text) return text.error().code == Errc::limit_exceeded ? too_large(bytes_max) : text.error();
-    answer.body = std::move(*text);
+    constexpr int with_gzip_header = 16;
+    z_stream stream{};
+    if (inflateInit2(&stream, MAX_WBITS + with_gzip_header) != Z_OK)
+        return Error(std::make_error_code(std::errc::not_enough_memory));
+    const std::unique_ptr<z_stream, decltype(&inflateEnd)> owner(&stream, inflateEnd);
+    const std::string packed = std::exchange(answer.body, {});
+    stream.next_in = as_bytes(packed).data();
+    stream.avail_in = static_cast<uInt>(packed.size());
+    Bytes piece(std::size_t{64} << 10);
+    for (int result = Z_OK; result != Z_STREAM_END;) {
+        stream.next_out = piece.data();
+        stream.avail_out = static_cast<uInt>(piece.size());
+        result = inflate(&stream, Z_NO_FLUSH);
+        if (result != Z_OK && result != Z_STREAM_END)
+            return Error{Errc::malformed_message, "the answer's gzip is broken"};
+        const std::string_view text = as_text(piece).substr(0, piece.size() - stream.avail_out);
+        if (text.size() > bytes_max - answer.body.size()) return too_large(bytes_max);
+        answer.body += text;
+    }
     return answer;
 }
 
@@ -70,10 +100,19 @@ std::string status_text(const HttpAnswer& answer) {
            render_text(trimmed(answer.body), error_bytes_shown, TextForm::printable) + ")";
 }
 
-std::string encode_request(const HttpRequest& request, const HttpFields& fields) {
+std::string url_encoded(std::string_view text) {
+    constexpr std::string_view plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    return joined(text, "", [&](char c) {
+        const std::string letter(1, c);
+        return plain.find(c) != plain.npos ? letter : '%' + to_hex(as_bytes(letter));
+    });
+}
+
+std::string encode_request(std::string_view method, const std::string& target, const HttpFields& fields,
+                           const std::string& body) {
     constexpr unsigned version = 11;
-    http::request<http::string_body> message(request.body.empty() ? http::verb::get : http::verb::put,
-                                             request.target, version, request.body);
+    http::request<http::string_body> message(http::string_to_verb({method.data(), method.size()}), target,
+                                             version, body);
     for (const auto& [name, value] : fields) message.set(name, value);
     message.prepare_payload();
     std::ostringstream text;
@@ -81,39 +120,69 @@ std::string encode_request(const HttpRequest& request, const HttpFields& fields)
     return text.str();
 }
 
-struct AnswerReader::Parser {
-    http::response_parser<http::string_body> beast;
+struct AnswerReader::Parser : http::response_parser<http::string_body> {
+    // Beast throws at a field of 64 KiB.
+    static constexpr std::uint32_t head_bytes_max = 60 << 10;
+
+    explicit Parser(std::size_t bytes_max) {
+        header_limit(head_bytes_max);
+        body_limit(bytes_max);
+    }
+
+    std::size_t head_bytes = 0;
+    bool has_head = false;  // unlike is_header_done(), also if Beast refuses the length of the body
 };
 
 AnswerReader::AnswerReader(std::size_t bytes_max)
-    : parser_(std::make_unique<Parser>()), bytes_max_(bytes_max) {
-    parser_->beast.body_limit(bytes_max);
-}
+    : parser_(std::make_unique<Parser>(bytes_max)), bytes_max_(bytes_max) {}
 
 AnswerReader::~AnswerReader() = default;
 
-bool AnswerReader::can_take_another() const { return parser_->beast.keep_alive() && unread_.empty(); }
+bool AnswerReader::can_take_another() const { return parser_->keep_alive() && unread_.empty(); }
 
 std::optional<HttpAnswer> AnswerReader::head() const {
-    return head_.is_done() ? std::optional(answer_of(head_.head(), {})) : std::nullopt;
+    return parser_->has_head ? std::optional(answer_of(parser_->get(), {})) : std::nullopt;
+}
+
+std::string AnswerReader::take_body() { return std::exchange(parser_->get().body(), {}); }
+
+// Takes the lines of the head from the front of `text`.
+Result<void> AnswerReader::feed_head(std::string_view& text) {
+    while (!parser_->has_head && !text.empty()) {
+        const std::size_t end = text.find('\n');
+        line_ += text.substr(0, end);
+        text.remove_prefix(end == text.npos ? text.size() : end + 1);
+        // A server that does not speak HTTP may never end its first line.
+        const bool is_first = parser_->head_bytes == 0;
+        if (is_first && !protocol_name.starts_with(line_.substr(0, protocol_name.size()))) return not_http();
+        if (end == text.npos) break;
+        const std::string line = for_beast(std::exchange(line_, {}), is_first);
+        parser_->head_bytes += line.size();
+        if (parser_->head_bytes > Parser::head_bytes_max) return not_http();
+        unread_ += line;
+        if (!is_first && line != "\r\n") continue;
+        boost::beast::error_code error;
+        unread_.erase(0, parser_->put(boost::asio::buffer(unread_), error));
+        const bool is_interim = !is_first && parser_->get().result_int() < 200;
+        if (is_interim) parser_ = std::make_unique<Parser>(bytes_max_);
+        parser_->has_head = !is_first && !is_interim;
+        if (error == http::error::body_limit) return too_large(bytes_max_);
+        if (error && error != http::error::need_more) return not_http();
+    }
+    return {};
 }
 
 Result<std::optional<HttpAnswer>> AnswerReader::feed(BytesView bytes) {
-    auto& parser = parser_->beast;
     fed_bytes_ += bytes.size();
     std::string_view text = as_text(bytes);
-    if (!head_.is_done()) {
-        if (const auto read = head_.feed(text); !read) return read.error();
-        if (head_.is_done()) unread_ = framing_of(head_.head());
-    }
+    if (const auto read = feed_head(text); !read) return read.error();
     unread_ += text;
     boost::beast::error_code error;
-    while (!error && !unread_.empty() && !parser.is_done())
-        unread_.erase(0, parser.put(boost::asio::buffer(unread_), error));
-    if (bytes.empty() && parser.is_header_done()) parser.put_eof(error);
+    while (!error && !unread_.empty() && parser_->is_header_done() && !parser_->is_done())
+        unread_.erase(0, parser_->put(boost::asio::buffer(unread_), error));
+    if (bytes.empty() && parser_->is_header_done()) parser_->put_eof(error);
     if (error == http::error::body_limit || fed_bytes_ > bytes_max_) return too_large(bytes_max_);
-    if (!error && parser.is_done())
-        return std::optional(answer_of(head_.head(), std::move(parser.get().body())));
+    if (!error && parser_->is_done()) return std::optional(answer_of(parser_->get(), take_body()));
     if (bytes.empty()) return Error{Errc::stream_closed, "the connection ended before the answer did"};
     if (error && error != http::error::need_more) return not_http();
     return std::optional<HttpAnswer>();

@@ -1,4 +1,4 @@
-// Encodes HTTP/1.1 requests into bytes, and parses the bytes of the answers.
+// Encodes HTTP/1.1 requests into bytes, and parses the bytes of the answers, with Beast and zlib.
 #pragma once
 
 #include <map>
@@ -6,14 +6,13 @@
 #include <optional>
 #include <string>
 
-#include "consul/http_head.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
 
 namespace memberlist::consul {
 
-// The request is a PUT if it has a body, and otherwise a GET.
+// A request to Consul. It is a PUT if it has a body, and otherwise a GET.
 struct HttpRequest {
     std::string target;
     std::string body = {};
@@ -53,9 +52,13 @@ std::string status_text(const HttpAnswer& answer);
 
 using HttpFields = std::map<std::string, std::string>;
 
-std::string encode_request(const HttpRequest& request, const HttpFields& fields);
+// Escapes everything that has a meaning in a URL.
+std::string url_encoded(std::string_view text);
 
-// Reads one answer.
+std::string encode_request(std::string_view method, const std::string& target, const HttpFields& fields,
+                           const std::string& body = {});
+
+// Reads one answer of at most `bytes_max`, which includes the interim answers before it.
 class AnswerReader {
 public:
     explicit AnswerReader(std::size_t bytes_max);
@@ -70,14 +73,18 @@ public:
     bool can_take_another() const;
     // The answer without its body, once its head has come.
     std::optional<HttpAnswer> head() const;
+    // Removes the part of the body that has come, for a caller that does not wait for the end.
+    std::string take_body();
 
 private:
     struct Parser;
 
-    HeadReader head_;
-    const std::unique_ptr<Parser> parser_;  // parses the body
+    Result<void> feed_head(std::string_view& text);
+
+    std::unique_ptr<Parser> parser_;
     const std::size_t bytes_max_;
-    std::string unread_;
+    std::string line_;    // the part of the head's current line that has come
+    std::string unread_;  // by the parser
     std::size_t fed_bytes_ = 0;
 };
 

@@ -19,7 +19,7 @@ Link::Link(const asio::any_io_executor& executor) : socket_(executor), deadline_
 Link::~Link() { close_socket(); }
 
 // Hands Asio a socket that we have created, because Asio's own open() and accept() do not set
-// close-on-exec. Closes `socket` if it fails.
+// close-on-exec.
 std::error_code Link::adopt(os::Socket socket, const tcp& protocol) {
     os::OwnedSocket owned(socket);
     std::error_code error;

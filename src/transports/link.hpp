@@ -28,6 +28,8 @@ public:
 
     // Takes the next connection of a non-blocking socket, and never waits; see os::accept_socket().
     std::error_code accept(os::Socket listening, SocketAddress& peer);
+    // Takes a socket, and closes it if that fails.
+    std::error_code adopt(os::Socket socket, const asio::ip::tcp& protocol);
     // Connects, with a TLS handshake unless `tls` is null. If `source` is unspecified, the system
     // chooses the local address.
     asio::awaitable<std::error_code> dial(SocketAddress to, std::shared_ptr<Tls> tls, IpAddress source = {});
@@ -78,7 +80,6 @@ private:
                                                  std::optional<SocketAddress> dialed);
     std::error_code explained(const std::error_code& error) const;
     std::error_code open(const SocketAddress& to, const IpAddress& source);
-    std::error_code adopt(os::Socket socket, const asio::ip::tcp& protocol);
     void close_socket();
     void send_at_once();
 

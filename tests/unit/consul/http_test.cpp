@@ -1,6 +1,5 @@
 // Answers of HTTP as servers really send them: untidy, or compressed.
 #include "consul/api_calls.hpp"
-#include "consul/gzip.hpp"
 #include "consul/http_text.hpp"
 #include "memberlist/encoding.hpp"
 #include "support/catch.hpp"
@@ -21,6 +20,11 @@ Result<HttpAnswer> read_in_pieces(const std::string& text, std::size_t piece_byt
 }
 
 std::string from_hex(const std::string& hex) { return std::string(as_text(parse_hex(hex).value())); }
+
+Result<std::string> gunzip(std::string packed, std::size_t bytes_max) {
+    return decompressed({.status = 200, .body = std::move(packed), .is_compressed = true}, bytes_max)
+        .transform([](const HttpAnswer& answer) { return answer.body; });
+}
 
 // "[]", with the file name "n" in the header.
 std::string small_member() { return from_hex("1f8b08080000000002ff6e008b8e050029bb4c0d02000000"); }
@@ -59,6 +63,21 @@ TEST_CASE("interim answers and fields count against the limit") {
     for (int i = 0; i < 1'000 && read; ++i) read = reader.feed(as_bytes(piece));
     CHECK(read.error().code == Errc::limit_exceeded);
     CHECK_FALSE(reader.head());
+}
+
+TEST_CASE("the status of a check is known, however the body is framed") {
+    const std::string field = GENERATE("Content-Length: 101", "Content-Length: many", "Content-Length: 5");
+    AnswerReader reader(100);
+    std::ignore = reader.feed(as_bytes("HTTP/1.1 429 Slow\r\n" + field + "\r\n"));
+    CHECK_FALSE(reader.head());
+    std::ignore = reader.feed(as_bytes("\r\n"));
+    CHECK(reader.head().value().status == 429);
+}
+
+TEST_CASE("a field that we read is refused if Beast cannot hold it") {
+    const auto answer =
+        read_in_pieces("HTTP/1.1 302\r\nLocation: /" + std::string(70'000, 'a') + "\r\n\r\n", 4'096);
+    CHECK(answer.error().code == Errc::malformed_message);
 }
 
 TEST_CASE("a connection is kept only if the answer allows it") {
@@ -110,7 +129,7 @@ TEST_CASE("gzip that is cut short or damaged is refused") {
 }
 
 TEST_CASE("the optional parts of gzip's header are skipped") {
-    const std::string extra_name_comment_checksum = from_hex("1f8b081e0000000002ff020000006e006300abcd");
+    const std::string extra_name_comment_checksum = from_hex("1f8b081e0000000002ff020000006e006300e593");
     CHECK(gunzip(extra_name_comment_checksum + small_member().substr(12), 2).value() == "[]");
 }
 

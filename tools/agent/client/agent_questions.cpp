@@ -1,47 +1,30 @@
 #include "agent/client/agent_questions.hpp"
 
-#include <asio/awaitable.hpp>
-#include <asio/buffer.hpp>
 #include <asio/co_spawn.hpp>
-#include <asio/read.hpp>
-#include <asio/redirect_error.hpp>
-#include <asio/use_awaitable.hpp>
-#include <asio/write.hpp>
+#include <asio/detached.hpp>
+#include <asio/io_context.hpp>
 #include <nlohmann/json.hpp>
 
-#include "node_client/endpoints.hpp"
+#include "consul/http_exchange.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
-constexpr std::size_t answer_bytes_max = std::size_t{64} * 1024;
-
-// Returns the number of dropped packets from the answer to a request for /v1/stats, if it has one.
-std::optional<std::uint64_t> find_drops(std::string_view answer) {
-    constexpr std::string_view head_end = "\r\n\r\n";
-    const auto body = answer.find(head_end);
-    const bool is_success = answer.starts_with("HTTP/1.") && answer.substr(0, 12).ends_with(" 200");
-    if (!is_success || body == answer.npos) return std::nullopt;
-    const auto stats = nlohmann::json::parse(answer.substr(body + head_end.size()), nullptr, false);
-    if (!stats.is_object()) return std::nullopt;
-    const auto drops = stats.find("receive_buffer_drops");
-    if (drops == stats.end() || !drops->is_number_unsigned()) return std::nullopt;
-    return drops->get<std::uint64_t>();
-}
-
-// Throws if the agent cannot be reached.
-asio::awaitable<void> ask_for_drops(asio::io_context& io, SocketAddress address,
+// Errors are ignored, because most members have no agent at this port.
+asio::awaitable<void> ask_for_drops(asio::io_context& io, SocketAddress address, Duration timeout,
                                     std::optional<std::uint64_t>& drops) {
-    asio::ip::tcp::socket socket(io);
-    co_await socket.async_connect(tools::tcp_endpoint(address), asio::use_awaitable);
-    const std::string request = "GET /v1/stats HTTP/1.0\r\nHost: " + address.to_string() + "\r\n\r\n";
-    co_await asio::async_write(socket, asio::buffer(request), asio::use_awaitable);
-    std::string answer;
-    std::error_code end;
-    co_await asio::async_read(socket, asio::dynamic_buffer(answer, answer_bytes_max),
-                              asio::redirect_error(asio::use_awaitable, end));
-    if (const auto found = find_drops(answer)) drops = found;
+    const auto link = std::make_shared<transports::Link>(io.get_executor());
+    const std::error_code error = co_await link->dial(address, nullptr);
+    if (error) co_return;
+    const std::string request = consul::encode_request("GET", "/v1/stats", {{"Host", address.to_string()}});
+    consul::AnswerReader reader(std::size_t{64} * 1024);
+    const consul::OnPart none;
+    const auto answer = co_await consul::converse(*link, request, timeout, reader, none);
+    if (!answer || answer->status != 200) co_return;
+    const auto stats = nlohmann::json::parse(answer->body, nullptr, false);
+    const auto found = stats.find("receive_buffer_drops");
+    if (found != stats.end() && found->is_number_unsigned()) drops = found->get<std::uint64_t>();
 }
 
 }  // namespace
@@ -51,9 +34,7 @@ void ask_agents(std::uint16_t port, Duration timeout, std::vector<tools::Observe
     for (tools::ObservedMember& member : members) {
         SocketAddress address = member.address;
         address.port = port;
-        asio::co_spawn(io, ask_for_drops(io, address, member.buffer_drops),
-                       // Errors are ignored, because most members have no agent at this port.
-                       [](const std::exception_ptr&) {});
+        asio::co_spawn(io, ask_for_drops(io, address, timeout, member.buffer_drops), asio::detached);
     }
     io.run_for(timeout);
 }

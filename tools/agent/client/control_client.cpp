@@ -1,17 +1,11 @@
 #include "agent/client/control_client.hpp"
 
-#include <sys/socket.h>
-
 #include <cstdlib>
 #include <thread>
 
-#include "agent/client/http_client.hpp"
-#include "agent/http/http_message.hpp"
 #include "agent/options/http_options.hpp"
 #include "agent/system/control_socket.hpp"
 #include "io/standard_streams.hpp"
-#include "node_client/endpoints.hpp"
-#include "os/sockets.hpp"
 #include "text/json_output.hpp"
 
 namespace memberlist::agent {
@@ -23,24 +17,6 @@ namespace {
 constexpr std::chrono::seconds leave_timeout{20};
 
 constexpr const char* token_variable = "MEMBERLIST_HTTP_TOKEN";
-
-Result<serf::rpc::Socket> connect_over_tcp(const std::string& address) {
-    constexpr timeval connect_timeout{.tv_sec = 10, .tv_usec = 0};
-    const auto resolved = tools::resolve(address);
-    if (!resolved) return resolved.error();
-    int reason = 0;
-    for (const SocketAddress& candidate : *resolved) {
-        const auto endpoint = tools::tcp_endpoint(candidate);
-        serf::rpc::Socket socket(os::open_socket(endpoint.protocol().family(), SOCK_STREAM));
-        ::setsockopt(socket.descriptor(), SOL_SOCKET, SO_SNDTIMEO, &connect_timeout, sizeof connect_timeout);
-        if (::connect(socket.descriptor(), endpoint.data(), static_cast<socklen_t>(endpoint.size())) == 0)
-            return socket;
-        reason = errno == EINPROGRESS ? ETIMEDOUT : errno;
-    }
-    return Error{Errc::stream_closed, "cannot connect to " + address + ": " +
-                                          std::generic_category().message(reason) +
-                                          "; does the agent run with --http?"};
-}
 
 // Fills in the control socket or the HTTP token if the command line does not give it.
 Result<void> complete_address(AgentAddress& agent) {
@@ -59,7 +35,7 @@ Result<void> complete_address(AgentAddress& agent) {
 bool wait_for_agent_to_end(const AgentAddress& agent) {
     if (agent.http.empty()) return wait_for_end(agent.socket, leave_timeout);
     const auto end = std::chrono::steady_clock::now() + leave_timeout;
-    while (connect_over_tcp(agent.http)) {
+    while (connect_to(agent)) {
         if (std::chrono::steady_clock::now() >= end) return false;
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
     }
@@ -71,23 +47,21 @@ std::string query_of(const Json& arguments) {
     for (const auto& [name, value] : arguments.items()) {
         for (const Json& text : value.is_array() ? value : Json::array({value}))
             query += (query.empty() ? "?" : "&") + name + "=" +
-                     percent_encoded(text.is_string() ? text.get<std::string>() : text.dump());
+                     consul::url_encoded(text.is_string() ? text.get<std::string>() : text.dump());
     }
     return query;
 }
 
-Result<int> send_request(const AgentAddress& agent, const Command& command, const Json& arguments,
-                         FunctionRef<bool(std::string_view)> on_part) {
-    const char* const method = command.changes ? "POST" : "GET";
-    const std::string target = command.path() + (command.changes ? "" : query_of(arguments));
-    const std::string body = command.changes ? tools::json_text(arguments) : "";
-    if (agent.http.empty()) return ask_agent_at(agent.socket, method, target, body, on_part);
-    const auto socket = connect_over_tcp(agent.http);
-    if (!socket) return socket.error();
+Result<int> send_request(AgentAddress agent, const Command& command, const Json& arguments,
+                         const consul::OnPart& on_part) {
+    auto connection = connect_to(agent);
+    if (!connection) return connection.error();
     // The connection is not encrypted, so send the bearer token only with commands that require it.
-    const std::string token = command.open_to == Readers::everybody ? "" : agent.token;
-    auto status = ask_agent_on({*socket, agent.http, agent.http, token}, method, target, body, on_part);
-    if (!status && command.follow == nullptr) status.error().detail += "; is this the port of its --http?";
+    if (command.open_to == Readers::everybody) agent.token.clear();
+    auto status = ask_agent(agent, *connection, command.path() + (command.changes ? "" : query_of(arguments)),
+                            command.changes ? tools::json_text(arguments) : "", on_part);
+    if (!status && !agent.http.empty() && command.follow == nullptr)
+        status.error().detail += "; is this the port of its --http?";
     return status;
 }
 

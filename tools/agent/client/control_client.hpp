@@ -4,18 +4,11 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
+#include "agent/client/http_client.hpp"
+
 #include "agent/commands/command_table.hpp"
 
 namespace memberlist::agent {
-
-struct AgentAddress {
-    /// The control socket's path. If empty, the socket of the only running agent is used.
-    std::string socket;
-    /// The HOST:PORT of an agent's HTTP server, to use instead of the socket. May be empty.
-    std::string http;
-    /// The bearer token for `http`. If empty, MEMBERLIST_HTTP_TOKEN is used, if it is set.
-    std::string token;
-};
 
 // Adds the options that choose the agent, in this group of the help.
 void add_agent_address(CLI::App& command, const std::string& group, AgentAddress& agent);

@@ -135,13 +135,15 @@ void add_options(CLI::App& app, DoctorOptions& options) {
 Result<ClusterAccess> ask_for_access(const std::string& control) {
     const auto socket = control.empty() ? find_agent(control_folders()) : Result<std::string>(control);
     if (!socket) return socket.error();
+    auto connection = connect_to({*socket});
+    if (!connection) return connection.error();
     std::string body;
-    const auto status = ask_agent_at(*socket, "POST", cluster_access_path, "{}", [&](std::string_view part) {
-        body += part;
-        return true;
-    });
+    const auto status =
+        ask_agent({*socket}, *connection, std::string(cluster_access_path), "{}", [&](std::string_view part) {
+            body += part;
+            return true;
+        });
     if (!status) return status.error();
-    if (*status == 404) return Error{Errc::remote_error, "the running agent is too old to tell its address"};
     if (*status == 200) return parse_cluster_access(body);
     const auto refusal = nlohmann::ordered_json::parse(body, nullptr, false);
     const bool has_reason = refusal.contains("error") && refusal["error"].is_string();

@@ -1,32 +1,28 @@
-// Asks an agent through its control socket.
+// Asks a running agent, through its control socket or its HTTP server.
 #pragma once
 
 #include <string>
-#include <string_view>
 
-#include "base/function_ref.hpp"
-#include "memberlist/result.hpp"
-#include "serf/rpc/socket.hpp"
+#include "consul/http_connection.hpp"
 
 namespace memberlist::agent {
 
-// Sends a request to the agent at this socket, and passes the body of its answer to `on_part`.
-// Returns the status of HTTP. Waits up to a minute for each part of the answer, because a join
-// takes half a minute.
-// Errors:
-// - `stream_closed`: the agent does not run, or its answer is not complete.
-Result<int> ask_agent_at(const std::string& socket, std::string_view method, std::string_view target,
-                         std::string_view body, FunctionRef<bool(std::string_view part)> on_part);
-
-struct ConnectedAgent {
-    const serf::rpc::Socket& socket;
-    std::string name;  ///< The agent's socket path or address, for error messages.
-    std::string host = "localhost";
-    std::string token = {};  ///< The bearer token to send; empty for none.
+struct AgentAddress {
+    /// The control socket's path. If empty, the socket of the only running agent is used.
+    std::string socket;
+    /// The HOST:PORT of an agent's HTTP server, to use instead of the socket. May be empty.
+    std::string http = {};
+    /// The bearer token for `http`. If empty, MEMBERLIST_HTTP_TOKEN is used, if it is set.
+    std::string token = {};
 };
 
-// Like ask_agent_at(), but on a socket that is already connected, which may be a TCP socket.
-Result<int> ask_agent_on(const ConnectedAgent& agent, std::string_view method, std::string_view target,
-                         std::string_view body, FunctionRef<bool(std::string_view part)> on_part);
+// Errors: `resolve_failed`, and `stream_closed` if the agent does not run.
+Result<consul::HttpConnection> connect_to(const AgentAddress& agent);
+
+// Sends a request, which is a POST if it has a `body`, and passes the body of the answer to
+// `on_part`. Returns the status. Waits up to a minute for each part, because a join takes half a
+// minute. Error: `stream_closed`, if the answer is not complete.
+Result<int> ask_agent(const AgentAddress& agent, consul::HttpConnection& connection,
+                      const std::string& target, const std::string& body, const consul::OnPart& on_part);
 
 }  // namespace memberlist::agent

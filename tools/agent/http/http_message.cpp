@@ -131,17 +131,4 @@ bool equals_ignoring_case(std::string_view a, std::string_view b) {
     return a.size() == b.size() && ::strncasecmp(a.data(), b.data(), a.size()) == 0;
 }
 
-std::string percent_encoded(std::string_view text) {
-    constexpr std::string_view plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
-    std::string encoded;
-    for (const char& character : text) {
-        if (plain.find(character) != plain.npos) {
-            encoded += character;
-        } else {
-            encoded += "%" + to_hex(as_bytes({&character, 1}));
-        }
-    }
-    return encoded;
-}
-
 }  // namespace memberlist::agent

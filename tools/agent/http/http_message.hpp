@@ -71,7 +71,4 @@ std::string body_chunk(std::string_view text);
 // Compares host names or header names, which are case-insensitive.
 bool equals_ignoring_case(std::string_view a, std::string_view b);
 
-// Escapes everything that has a meaning in a URL.
-std::string percent_encoded(std::string_view text);
-
 }  // namespace memberlist::agent

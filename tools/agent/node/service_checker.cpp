@@ -40,8 +40,8 @@ Result<CheckAnswer> ServiceChecker::get(const CheckUrl& url, Duration timeout,
                                     {"Accept", "*/*"},
                                     {"Connection", "close"}};
     consul::AnswerReader reader(page_bytes_max);
-    const auto answer = connection_.exchange(consul::encode_request({url.path + url.query}, fields), timeout,
-                                             reader, why_give_up);
+    const auto answer = connection_.exchange(consul::encode_request("GET", url.path + url.query, fields),
+                                             timeout, reader, why_give_up);
     connection_.close();
     // As in Consul, the status counts even if the body is cut short, too large or too slow.
     if (const auto head = reader.head())

@@ -34,13 +34,14 @@ std::string client_reads(const std::string& answer, std::size_t size) {
             client.send(as_bytes(answer.substr(sent, size)));
     });
     std::string body;
-    const auto status = ask_agent_at(path, "POST", "/v1/leave?x=%20", "{}", [&](std::string_view part) {
+    auto connection = connect_to({path}).value();
+    const auto status = ask_agent({path}, connection, "/v1/leave?x=%20", "{}", [&](std::string_view part) {
         body += part;
         return true;
     });
     agent.join();
     CHECK(request ==
-          "POST /v1/leave?x=%20 HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+          "POST /v1/leave?x=%20 HTTP/1.1\r\nContent-Type: application/json\r\nHost: localhost\r\n"
           "Content-Length: 2\r\n\r\n{}");
     return status ? std::to_string(*status) + " " + body : "failed";
 }

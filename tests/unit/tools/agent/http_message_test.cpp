@@ -1,5 +1,6 @@
 #include "agent/http/http_message.hpp"
 
+#include "consul/http_text.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::agent {
@@ -18,7 +19,7 @@ TEST_CASE("every byte survives in a parameter", "[tools]") {
     std::string text;
     for (int byte = 0; byte < 256; ++byte) text += static_cast<char>(byte);
     HttpRequest request;
-    request.decode_target("/?all=" + percent_encoded(text));
+    request.decode_target("/?all=" + consul::url_encoded(text));
     CHECK(request.parameter("all") == text);
 }
 
