@@ -35,7 +35,7 @@ Result<void> complete_address(AgentAddress& agent) {
 bool wait_for_agent_to_end(const AgentAddress& agent) {
     if (agent.http.empty()) return wait_for_end(agent.socket, leave_timeout);
     const auto end = std::chrono::steady_clock::now() + leave_timeout;
-    while (connect_to(agent)) {
+    while (connect_to_agent(agent)) {
         if (std::chrono::steady_clock::now() >= end) return false;
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
     }
@@ -54,7 +54,7 @@ std::string query_of(const Json& arguments) {
 
 Result<int> send_request(AgentAddress agent, const Command& command, const Json& arguments,
                          const consul::OnPart& on_part) {
-    auto connection = connect_to(agent);
+    auto connection = connect_to_agent(agent);
     if (!connection) return connection.error();
     // The connection is not encrypted, so send the bearer token only with commands that require it.
     if (command.open_to == Readers::everybody) agent.token.clear();

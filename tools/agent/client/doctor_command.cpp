@@ -135,7 +135,7 @@ void add_options(CLI::App& app, DoctorOptions& options) {
 Result<ClusterAccess> ask_for_access(const std::string& control) {
     const auto socket = control.empty() ? find_agent(control_folders()) : Result<std::string>(control);
     if (!socket) return socket.error();
-    auto connection = connect_to({*socket});
+    auto connection = connect_to_agent({*socket});
     if (!connection) return connection.error();
     std::string body;
     const auto status =

@@ -23,7 +23,7 @@ bool connect_to_path(const std::string& path, consul::HttpConnection& connection
 
 }  // namespace
 
-Result<consul::HttpConnection> connect_to(const AgentAddress& agent) {
+Result<consul::HttpConnection> connect_to_agent(const AgentAddress& agent) {
     consul::HttpConnection connection(std::chrono::seconds(10));
     if (agent.http.empty()) {
         if (connect_to_path(agent.socket, connection)) return connection;

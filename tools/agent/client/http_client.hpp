@@ -17,7 +17,7 @@ struct AgentAddress {
 };
 
 // Errors: `resolve_failed`, and `stream_closed` if the agent does not run.
-Result<consul::HttpConnection> connect_to(const AgentAddress& agent);
+Result<consul::HttpConnection> connect_to_agent(const AgentAddress& agent);
 
 // Sends a request, which is a POST if it has a `body`, and passes the body of the answer to
 // `on_part`. Returns the status. Waits up to a minute for each part, because a join takes half a

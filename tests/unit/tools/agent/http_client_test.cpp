@@ -34,7 +34,7 @@ std::string client_reads(const std::string& answer, std::size_t size) {
             client.send(as_bytes(answer.substr(sent, size)));
     });
     std::string body;
-    auto connection = connect_to({path}).value();
+    auto connection = connect_to_agent({path}).value();
     const auto status = ask_agent({path}, connection, "/v1/leave?x=%20", "{}", [&](std::string_view part) {
         body += part;
         return true;
