@@ -1,5 +1,5 @@
 // Transports without UDP: that of Grafana's dskit (Mimir, Loki, Tempo), over TCP or TLS, and that
-// of Alertmanager, over TLS. Link memberlist::transports. docs/guide/joining.md is the guide.
+// of Alertmanager, over TLS. Link memberlist::transports. docs/guide/transports.md is the guide.
 //
 //     Config config = transports::dskit_config();
 //     config.name = "guest";

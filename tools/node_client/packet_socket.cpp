@@ -12,7 +12,7 @@ namespace memberlist::tools {
 std::string way_back_warning(transports::Framing framing) {
     return std::string("warning: the node will dial this host on a random port. If a firewall drops that, ") +
            (framing == transports::Framing::dskit
-                ? "one of dskit's three packet writers stalls for 2 s"
+                ? "the dskit node's gossip can be delayed for 2 s"
                 : "an Alertmanager sends no gossip for 10 s, and notifications may go out twice");
 }
 
