@@ -312,7 +312,7 @@ def origins(results: dict) -> list[tuple[str, dict]]:
 
 
 def without_releases(results: dict) -> dict:
-    """`--release` adds a column such as "C++ 0.5.0". The manual describes only the present code."""
+    """`--release` adds a column such as "C++ 0.9.0". The manual describes only the present code."""
     return {name: row | {"figures": {column: figures for column, figures in row["figures"].items() if not is_release(name, column)}}
             for name, row in results.items()}
 

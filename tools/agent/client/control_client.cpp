@@ -58,8 +58,9 @@ Result<int> send_request(AgentAddress agent, const Command& command, const Json&
     if (!connection) return connection.error();
     // The connection is not encrypted, so send the bearer token only with commands that require it.
     if (command.open_to == Readers::everybody) agent.token.clear();
-    auto status = ask_agent(agent, *connection, command.path() + (command.changes ? "" : query_of(arguments)),
-                            command.changes ? tools::json_text(arguments) : "", on_part);
+    auto status =
+        ask_agent_on(agent, *connection, command.path() + (command.changes ? "" : query_of(arguments)),
+                     command.changes ? tools::json_text(arguments) : "", on_part);
     if (!status && !agent.http.empty() && command.follow == nullptr)
         status.error().detail += "; is this the port of its --http?";
     return status;

@@ -138,11 +138,11 @@ Result<ClusterAccess> ask_for_access(const std::string& control) {
     auto connection = connect_to_agent({*socket});
     if (!connection) return connection.error();
     std::string body;
-    const auto status =
-        ask_agent({*socket}, *connection, std::string(cluster_access_path), "{}", [&](std::string_view part) {
-            body += part;
-            return true;
-        });
+    const auto status = ask_agent_on({*socket}, *connection, std::string(cluster_access_path), "{}",
+                                     [&](std::string_view part) {
+                                         body += part;
+                                         return true;
+                                     });
     if (!status) return status.error();
     if (*status == 200) return parse_cluster_access(body);
     const auto refusal = nlohmann::ordered_json::parse(body, nullptr, false);

@@ -40,8 +40,8 @@ Result<consul::HttpConnection> connect_to_agent(const AgentAddress& agent) {
                                           "; does the agent run with --http?"};
 }
 
-Result<int> ask_agent(const AgentAddress& agent, consul::HttpConnection& connection,
-                      const std::string& target, const std::string& body, const consul::OnPart& on_part) {
+Result<int> ask_agent_on(const AgentAddress& agent, consul::HttpConnection& connection,
+                         const std::string& target, const std::string& body, const consul::OnPart& on_part) {
     consul::HttpFields fields{{"Host", agent.http.empty() ? "localhost" : agent.http}};
     if (!agent.http.empty() && !agent.token.empty()) fields["Authorization"] = "Bearer " + agent.token;
     if (!body.empty()) fields["Content-Type"] = "application/json";

@@ -22,7 +22,7 @@ Result<consul::HttpConnection> connect_to_agent(const AgentAddress& agent);
 // Sends a request, which is a POST if it has a `body`, and passes the body of the answer to
 // `on_part`. Returns the status. Waits up to a minute for each part, because a join takes half a
 // minute. Error: `stream_closed`, if the answer is not complete.
-Result<int> ask_agent(const AgentAddress& agent, consul::HttpConnection& connection,
-                      const std::string& target, const std::string& body, const consul::OnPart& on_part);
+Result<int> ask_agent_on(const AgentAddress& agent, consul::HttpConnection& connection,
+                         const std::string& target, const std::string& body, const consul::OnPart& on_part);
 
 }  // namespace memberlist::agent

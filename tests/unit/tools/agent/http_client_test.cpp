@@ -35,7 +35,7 @@ std::string client_reads(const std::string& answer, std::size_t size) {
     });
     std::string body;
     auto connection = connect_to_agent({path}).value();
-    const auto status = ask_agent({path}, connection, "/v1/leave?x=%20", "{}", [&](std::string_view part) {
+    const auto status = ask_agent_on({path}, connection, "/v1/leave?x=%20", "{}", [&](std::string_view part) {
         body += part;
         return true;
     });
