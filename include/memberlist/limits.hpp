@@ -35,7 +35,7 @@
 //   if that is more
 // - each queue for gossip (news of members, broadcasts, this node's waiting broadcasts, and relayed
 //   messages): 2 MiB, in 65,536 messages
-// - each `EventStream`: 16 MiB, or one larger event
+// - each `EventStream`: 64 MiB, or one larger event
 //
 // Three of these bounds reserve their last fifth: those for outgoing messages, for messages that
 // arrive in pieces, and for messages that wait for handlers. Only peers that use little of the

@@ -47,8 +47,10 @@ struct BytesOrText {
     /// From Bytes, a BytesView and the like.
     template <class Given>
     requires std::convertible_to<const Given&, BytesView> BytesOrText(const Given& given) : bytes(given) {}
-    /// From `{data, size}`.
-    BytesOrText(const std::uint8_t* data, std::size_t size) : bytes(data, size) {}
+    /// From `{data, size}` or `{begin, end}`, as a BytesView.
+    template <class First, class Second>
+    requires std::constructible_from<BytesView, First, Second> BytesOrText(First first, Second second)
+        : bytes(first, second) {}
     /// From a string, without its terminating zero.
     template <class Given>
     requires std::convertible_to<const Given&, std::string_view> BytesOrText(const Given& given)
