@@ -65,7 +65,6 @@ asio::awaitable<Result<HttpAnswer>> converse(transports::Link& link, const std::
         if (on_part) {
             const std::string part = answer ? std::exchange(answer->body, {}) : reader.take_body();
             if (!part.empty() && !on_part(part)) co_return Error(Errc::operation_canceled);
-            link.expire_after(timeout);
         }
         if (answer) co_return std::move(*answer);
     }

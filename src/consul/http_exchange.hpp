@@ -7,7 +7,7 @@
 namespace memberlist::consul {
 
 // Fails with `timed_out` if the answer takes longer than `timeout`. If there is an `on_part`, it
-// gets the body as that arrives, and `timeout` counts from the last part.
+// gets the body as that arrives.
 asio::awaitable<Result<HttpAnswer>> converse(transports::Link& link, const std::string& request,
                                              Duration timeout, AnswerReader& reader, const OnPart& on_part);
 

@@ -4,7 +4,6 @@
 #include <zlib.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
@@ -25,7 +24,7 @@ constexpr std::string_view protocol_name = "HTTP/";
 
 Error not_http() { return {Errc::malformed_message, "the answer is not HTTP"}; }
 
-HttpAnswer answer_of(const http::response_header<>& head, std::string body) {
+HttpAnswer answer_of(const http::response_header<>& head) {
     const auto field = [&](const char* name) { return std::string(head[name]); };
     // The time since the last contact with a leader is capped against overflow: a server that has
     // never had one reports Go's longest duration.
@@ -33,7 +32,6 @@ HttpAnswer answer_of(const http::response_header<>& head, std::string body) {
     const std::uint64_t contact_ms =
         std::min(parse_number<std::uint64_t>(field("x-consul-lastcontact")).value_or(0), year_ms);
     return {.status = head.result_int(),
-            .body = std::move(body),
             .index = parse_number<std::uint64_t>(field("x-consul-index")),
             .is_filtered = field("x-consul-results-filtered-by-acls") == "true",
             .location = field("location"),
@@ -44,20 +42,10 @@ HttpAnswer answer_of(const http::response_header<>& head, std::string body) {
             .denies_by_default = field("x-consul-default-acl-policy") == "deny"};
 }
 
-// Consul's checks pass servers that Beast refuses (Go: net/http ReadResponse): with bare line
-// feeds, a status without a reason, or fields that are long or have odd names. So Beast gets each
-// line of a head in its strictest form, and only the fields that we read.
-std::string for_beast(std::string_view line, bool is_first) {
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    if (is_first)
-        return std::string(line.starts_with("HTTP/1.0") ? "HTTP/1.0 " : "HTTP/1.1 ")
-            .append(trimmed(line.substr(std::min(line.find(' '), line.size()))))
-            .append(" reason\r\n");
-    constexpr std::array used{"connection:",        "content-length:", "content-encoding:",
-                              "transfer-encoding:", "location:",       "x-consul-"};
-    const std::string lower = in_lower_case(line);
-    const bool is_used = std::ranges::any_of(used, [&](const char* name) { return lower.starts_with(name); });
-    return is_used || line.empty() ? std::string(line) + "\r\n" : "";
+// Whether the line has one of the fields whose names begin like these, in lower case.
+bool has_field(std::string_view line, std::initializer_list<std::string_view> names) {
+    return std::ranges::any_of(names,
+                               [&](auto name) { return in_lower_case(line.substr(0, name.size())) == name; });
 }
 
 Error too_large(std::size_t bytes_max) {
@@ -122,15 +110,17 @@ std::string encode_request(std::string_view method, const std::string& target, c
 
 struct AnswerReader::Parser : http::response_parser<http::string_body> {
     // Beast throws at a field of 64 KiB.
-    static constexpr std::uint32_t head_bytes_max = 60 << 10;
+    static constexpr std::uint32_t fields_bytes_max = 60 << 10;
 
     explicit Parser(std::size_t bytes_max) {
-        header_limit(head_bytes_max);
+        header_limit(2 * fields_bytes_max);
         body_limit(bytes_max);
     }
 
-    std::size_t head_bytes = 0;
-    bool has_head = false;  // unlike is_header_done(), also if Beast refuses the length of the body
+    // The lines of the head that Beast has yet to get. It stops at a field of the framing that it
+    // refuses, so those come last.
+    std::string fields;
+    std::string framing;
 };
 
 AnswerReader::AnswerReader(std::size_t bytes_max)
@@ -140,36 +130,50 @@ AnswerReader::~AnswerReader() = default;
 
 bool AnswerReader::can_take_another() const { return parser_->keep_alive() && unread_.empty(); }
 
-std::optional<HttpAnswer> AnswerReader::head() const {
-    return parser_->has_head ? std::optional(answer_of(parser_->get(), {})) : std::nullopt;
-}
-
 std::string AnswerReader::take_body() { return std::exchange(parser_->get().body(), {}); }
 
 // Takes the lines of the head from the front of `text`.
 Result<void> AnswerReader::feed_head(std::string_view& text) {
-    while (!parser_->has_head && !text.empty()) {
+    while (!head_ && !text.empty()) {
         const std::size_t end = text.find('\n');
         line_ += text.substr(0, end);
         text.remove_prefix(end == text.npos ? text.size() : end + 1);
         // A server that does not speak HTTP may never end its first line.
-        const bool is_first = parser_->head_bytes == 0;
-        if (is_first && !protocol_name.starts_with(line_.substr(0, protocol_name.size()))) return not_http();
+        if (!parser_->got_some() && !protocol_name.starts_with(line_.substr(0, protocol_name.size())))
+            return not_http();
         if (end == text.npos) break;
-        const std::string line = for_beast(std::exchange(line_, {}), is_first);
-        parser_->head_bytes += line.size();
-        if (parser_->head_bytes > Parser::head_bytes_max) return not_http();
-        unread_ += line;
-        if (!is_first && line != "\r\n") continue;
-        boost::beast::error_code error;
-        unread_.erase(0, parser_->put(boost::asio::buffer(unread_), error));
-        const bool is_interim = !is_first && parser_->get().result_int() < 200;
-        if (is_interim) parser_ = std::make_unique<Parser>(bytes_max_);
-        parser_->has_head = !is_first && !is_interim;
-        if (error == http::error::body_limit) return too_large(bytes_max_);
-        if (error && error != http::error::need_more) return not_http();
+        if (line_.ends_with('\r')) line_.pop_back();
+        if (auto read = on_line(std::exchange(line_, {})); !read) return read;
     }
     return {};
+}
+
+// Consul's checks pass servers that Beast refuses (Go: net/http ReadResponse): with bare line
+// feeds, a status without a reason, or fields that are long, repeated or oddly named. So Beast gets
+// the head in its strictest form, with only the fields that we read.
+Result<void> AnswerReader::on_line(std::string_view line) {
+    Parser& parser = *parser_;
+    boost::beast::error_code error;
+    if (!parser.got_some()) {
+        const std::string_view rest = trimmed(line.substr(std::min(line.find(' '), line.size())));
+        const std::string status = (line.starts_with("HTTP/1.0") ? "HTTP/1.0 " : "HTTP/1.1 ") +
+                                   std::string(rest.substr(0, rest.find(' '))) + " reason\r\n";
+        parser.put(boost::asio::buffer(status), error);
+    } else if (line.empty()) {
+        parser.put(boost::asio::buffer(parser.fields + parser.framing + "\r\n"), error);
+        if (parser.get().result_int() / 100 == 1)
+            parser_ = std::make_unique<Parser>(bytes_max_);
+        else
+            head_ = answer_of(parser.get());
+    } else if (parser.fields.size() + parser.framing.size() + line.size() < Parser::fields_bytes_max) {
+        const std::string whole = std::string(line) + "\r\n";
+        if (has_field(line, {"content-encoding:", "location:", "x-consul-"})) parser.fields += whole;
+        if (has_field(line, {"connection:", "content-length:", "transfer-encoding:"}) &&
+            parser.framing.find(whole) == line.npos)
+            parser.framing += whole;
+    }
+    if (error == http::error::body_limit) return too_large(bytes_max_);
+    return error && error != http::error::need_more ? not_http() : Result<void>();
 }
 
 Result<std::optional<HttpAnswer>> AnswerReader::feed(BytesView bytes) {
@@ -178,11 +182,15 @@ Result<std::optional<HttpAnswer>> AnswerReader::feed(BytesView bytes) {
     if (const auto read = feed_head(text); !read) return read.error();
     unread_ += text;
     boost::beast::error_code error;
-    while (!error && !unread_.empty() && parser_->is_header_done() && !parser_->is_done())
+    while (!error && !unread_.empty() && !parser_->is_done())
         unread_.erase(0, parser_->put(boost::asio::buffer(unread_), error));
     if (bytes.empty() && parser_->is_header_done()) parser_->put_eof(error);
     if (error == http::error::body_limit || fed_bytes_ > bytes_max_) return too_large(bytes_max_);
-    if (!error && parser_->is_done()) return std::optional(answer_of(parser_->get(), take_body()));
+    if (head_ && !error && parser_->is_done()) {
+        std::optional<HttpAnswer> answer = head_;
+        answer->body = take_body();
+        return answer;
+    }
     if (bytes.empty()) return Error{Errc::stream_closed, "the connection ended before the answer did"};
     if (error && error != http::error::need_more) return not_http();
     return std::optional<HttpAnswer>();

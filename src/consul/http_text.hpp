@@ -72,7 +72,7 @@ public:
     // After the answer: whether its connection can carry another request.
     bool can_take_another() const;
     // The answer without its body, once its head has come.
-    std::optional<HttpAnswer> head() const;
+    const std::optional<HttpAnswer>& head() const { return head_; }
     // Removes the part of the body that has come, for a caller that does not wait for the end.
     std::string take_body();
 
@@ -80,9 +80,11 @@ private:
     struct Parser;
 
     Result<void> feed_head(std::string_view& text);
+    Result<void> on_line(std::string_view line);
 
     std::unique_ptr<Parser> parser_;
     const std::size_t bytes_max_;
+    std::optional<HttpAnswer> head_;
     std::string line_;    // the part of the head's current line that has come
     std::string unread_;  // by the parser
     std::size_t fed_bytes_ = 0;

@@ -44,6 +44,9 @@ TEST_CASE("an answer that Go's client reads is read, in any pieces") {
         "HTTP/1.1 200 OK\r\nOdd Name : 1\r\nFolded: a\r\n b\r\n" + rest,
         "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Hints\r\nContent-Length: 1\r\n\r\nHTTP/1.1 200 OK\r\n" +
             rest,
+        "HTTP/2.0 200 \x1b" + std::string(70'000, 'a') + "\r\n" + rest,
+        "HTTP/1.1 200 OK\r\nLocation: " + std::string(70'000, 'a') + "\r\n" + rest,
+        "HTTP/1.1 200 OK\nTransfer-Encoding: chunked\nTransfer-Encoding: chunked\n\n2\r\nok\r\n0\r\n\r\n",
         "HTTP/1.1 200 OK\nTRANSFER-ENCODING:chunked\n\n2\r\nok\r\n0\r\n\r\n");
     const HttpAnswer answer = read_in_pieces(text, GENERATE(1U, 7U, 1U << 20)).value();
     CHECK(answer.status == 200);
@@ -74,10 +77,19 @@ TEST_CASE("the status of a check is known, however the body is framed") {
     CHECK(reader.head().value().status == 429);
 }
 
-TEST_CASE("a field that we read is refused if Beast cannot hold it") {
-    const auto answer =
-        read_in_pieces("HTTP/1.1 302\r\nLocation: /" + std::string(70'000, 'a') + "\r\n\r\n", 4'096);
-    CHECK(answer.error().code == Errc::malformed_message);
+TEST_CASE("a redirect is known, whatever its framing, and a trailer does not change it") {
+    const std::string framing = GENERATE("Connection: keep-alive; timeout=5", "Transfer-Encoding: chunked",
+                                         "Content-Length: 2\r\nTransfer-Encoding: chunked");
+    const std::string location = GENERATE("", "/new");
+    AnswerReader reader(1'000);
+    std::ignore =
+        reader.feed(as_bytes("HTTP/1.1 302\r\n" + framing + (location.empty() ? "" : "\r\nLocation: ") +
+                             location + "\r\n\r\n0\r\nLocation: /late\r\n\r\n"));
+    CHECK(reader.head().value().location == location);
+}
+
+TEST_CASE("a status below 100 is no interim answer") {
+    CHECK(read_in_pieces("HTTP/1.1 099\r\n\r\nHTTP/1.1 200\r\n\r\n", 99).value().status == 99);
 }
 
 TEST_CASE("a connection is kept only if the answer allows it") {

@@ -10,8 +10,6 @@ namespace memberlist::agent {
 
 namespace {
 
-const auto never_give_up = [] { return std::error_code(); };
-
 bool connect_to_path(const std::string& path, consul::HttpConnection& connection) {
     const os::Socket socket = os::open_socket(AF_UNIX, SOCK_STREAM);
     sockaddr_un address{};
@@ -33,7 +31,7 @@ Result<consul::HttpConnection> connect_to_agent(const AgentAddress& agent) {
     if (!resolved) return resolved.error();
     std::error_code reason;
     for (const SocketAddress& candidate : *resolved) {
-        reason = connection.open(candidate, nullptr, never_give_up);
+        reason = connection.open(candidate, nullptr, [] { return std::error_code(); });
         if (!reason) return connection;
     }
     return Error{Errc::stream_closed, "cannot connect to " + agent.http + ": " + reason.message() +
@@ -46,9 +44,22 @@ Result<int> ask_agent_on(const AgentAddress& agent, consul::HttpConnection& conn
     if (!agent.http.empty() && !agent.token.empty()) fields["Authorization"] = "Bearer " + agent.token;
     if (!body.empty()) fields["Content-Type"] = "application/json";
     consul::AnswerReader reader(std::numeric_limits<std::size_t>::max());
+    // We are asked every second. A longer gap means that this process was stopped, and perhaps the
+    // agent with it, so that time does not count.
+    Duration silence{};
+    auto last = std::chrono::steady_clock::now();
+    const auto why_give_up = [&] {
+        const auto before = std::exchange(last, std::chrono::steady_clock::now());
+        silence += std::min<Duration>(last - before, std::chrono::seconds(2));
+        return silence < std::chrono::minutes(1) ? std::error_code() : make_error_code(Errc::timed_out);
+    };
+    const auto take_part = [&](std::string_view part) {
+        silence = {};
+        return on_part(part);
+    };
     const auto answer =
         connection.exchange(consul::encode_request(body.empty() ? "GET" : "POST", target, fields, body),
-                            std::chrono::minutes(1), reader, never_give_up, on_part);
+                            std::chrono::years(100), reader, why_give_up, take_part);
     if (answer) return static_cast<int>(answer->status);
     return Error{Errc::stream_closed, (agent.http.empty() ? agent.socket : agent.http) +
                                           ": the agent did not answer in time, or has stopped"};

@@ -44,7 +44,7 @@ Result<CheckAnswer> ServiceChecker::get(const CheckUrl& url, Duration timeout,
                                              timeout, reader, why_give_up);
     connection_.close();
     // As in Consul, the status counts even if the body is cut short, too large or too slow.
-    if (const auto head = reader.head())
+    if (const auto& head = reader.head())
         return CheckAnswer{.status = head->status, .location = head->location};
     if (answer.error().code != Errc::limit_exceeded) return answer.error();
     return Error{Errc::limit_exceeded, "the answer's fields have more than 16 MiB"};
