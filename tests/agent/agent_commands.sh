@@ -36,9 +36,8 @@ refuses "one option for two agents" "--control" "twice" keys --control "$dir/a.s
 expect "a list goes on after two dashes" 2 "127.0.0.1:2" \
     "$program" doctor 127.0.0.1:1 --timeout 1ms --watch 1ms -- 127.0.0.1:2
 report "and all of it is used" "$(grep -q 'over TCP at 127.0.0.1:2' "$dir/out" || cat "$dir/err")"
-expect "a number may have a sign" 1 "only agents that run with --serf" \
-    "$program" keys rotate --wait +5 --control "$dir/a.sock"
-expect "or be hexadecimal" 1 "127.0.0.1:1" "$program" serf query --relays 0x1 load --rpc 127.0.0.1:1
+expect "a number has no sign" 2 "must be a number from 0 to 86400" "$program" keys rotate --wait +5 --control "$dir/a.sock"
+expect "and is decimal" 2 "must be 0 to 255" "$program" serf query --relays 0x1 load --rpc 127.0.0.1:1
 expect "doctor's help on a full disk is an error, not a warning" 2 "cannot write" \
     sh -c '"$0" doctor --help >/dev/full' "$program"
 refuses "a flag with another value" "--coalesce" "true or false" event deploy --coalesce=maybe

@@ -2,7 +2,7 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cpp ${PROJECT_SOURCE_DIR}/tools/dissect/*.cpp)
 list(FILTER sources EXCLUDE REGEX "_main\\.cpp$")
 add_library(memberlist_tools_debug STATIC ${sources})
-target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_base memberlist_libraries::Pcap ZLIB::ZLIB PRIVATE memberlist_warnings)
+target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_base memberlist_libraries::Pcap memberlist_libraries::Zlib PRIVATE memberlist_warnings)
 if(has_serf)
     target_link_libraries(memberlist_tools_debug PRIVATE memberlist_serf)
 else()

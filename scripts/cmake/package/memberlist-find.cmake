@@ -41,13 +41,14 @@ function(memberlist_find_headers result name header)
     endif()
 endfunction()
 
-# memberlist_find_library(FOUND Cares|Lz4|Pcap|Re2): defines memberlist_libraries::NAME. Debian 12
-# ships no CMake config for these.
+# memberlist_find_library(FOUND Cares|Lz4|Pcap|Re2|Zlib): defines memberlist_libraries::NAME.
+# Debian 12 ships no CMake config for these.
 function(memberlist_find_library result name)
     set(files_of_Cares ares.h cares)
     set(files_of_Lz4 lz4.h lz4)
     set(files_of_Pcap pcap.h pcap wpcap)
     set(files_of_Re2 re2/re2.h re2)
+    set(files_of_Zlib zlib.h z zlib)
     list(POP_FRONT files_of_${name} header)
     memberlist_find_file(folder ${name} INCLUDE_DIR ${header})
     memberlist_find_file(library ${name} LIBRARY ${files_of_${name}})
