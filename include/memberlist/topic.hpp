@@ -47,10 +47,12 @@ struct BytesOrText {
     /// From Bytes, a BytesView and the like.
     template <class Given>
     requires std::convertible_to<const Given&, BytesView> BytesOrText(const Given& given) : bytes(given) {}
-    /// From `{data, size}` or `{begin, end}`, as a BytesView.
-    template <class First, class Second>
-    requires std::constructible_from<BytesView, First, Second> BytesOrText(First first, Second second)
-        : bytes(first, second) {}
+    /// From `{data, size}`. It is a template, so that `{0, 5}` is not taken for a null pointer.
+    template <std::contiguous_iterator Iterator>
+    BytesOrText(Iterator data, std::size_t size) : bytes(data, size) {}
+    /// From `{begin, end}`.
+    template <std::contiguous_iterator Iterator>
+    BytesOrText(Iterator begin, Iterator end) : bytes(begin, end) {}
     /// From a string, without its terminating zero.
     template <class Given>
     requires std::convertible_to<const Given&, std::string_view> BytesOrText(const Given& given)
