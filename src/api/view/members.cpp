@@ -50,9 +50,14 @@ std::vector<Node> Members::owners(std::string_view key, std::size_t count,
     const std::uint64_t of_key = api::hash_of_key(key);
     std::vector<Scored> best;  // highest score first
     std::uint64_t lowest_wanted = 0;
+    Node shown;  // reused, so that asking the filter allocates nothing
+    const auto is_accepted = [&](const core::CompactNode& member) {
+        member.copy_to(shown);
+        return filter(shown);
+    };
     const auto consider = [&](const core::CompactNode& member, std::uint64_t score) {
         const bool is_full = best.size() == count;
-        if ((is_full && score == lowest_wanted) || (filter && !filter(member.to_node()))) return;
+        if ((is_full && score == lowest_wanted) || (filter && !is_accepted(member))) return;
         if (is_full) best.pop_back();
         best.emplace(std::ranges::upper_bound(best, score, std::greater(), &Scored::first), score, &member);
         if (best.size() == count) lowest_wanted = best.back().first;

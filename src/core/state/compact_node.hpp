@@ -26,15 +26,21 @@ struct CompactNode {
 
     bool is_gone() const { return state == NodeState::dead || state == NodeState::left; }
 
+    // Allocates only if the name or the metadata of `node` have too little room.
+    void copy_to(Node& node) const {
+        node.name.assign(name());
+        node.address = address();
+        node.meta.assign(meta().begin(), meta().end());
+        node.state = state;
+        node.incarnation = incarnation;
+        node.versions = versions();
+        node.is_unreachable = is_unreachable;
+        node.state_changed = state_changed;
+    }
     Node to_node() const {
-        return {.name = std::string(name()),
-                .address = address(),
-                .meta = to_bytes(meta()),
-                .state = state,
-                .incarnation = incarnation,
-                .versions = versions(),
-                .is_unreachable = is_unreachable,
-                .state_changed = state_changed};
+        Node node;
+        copy_to(node);
+        return node;
     }
 };
 
