@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 
 #include "debug/capture_frame.hpp"
 #include "dissect/stream_splitter.hpp"
@@ -85,6 +86,7 @@ private:
     std::size_t bytes_max_;
     std::size_t held_bytes_ = 0;
     std::map<Route, Direction> directions_;
+    std::set<std::pair<WallTime, Route>> by_age_;  // an entry for each of `directions_`
     std::map<Route, Ended> ended_;
     // The previous contents of `ended_`, which are moved here whenever `ended_` is full.
     std::map<Route, Ended> ended_earlier_;
