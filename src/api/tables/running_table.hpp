@@ -39,6 +39,7 @@ public:
     Result<void> write(std::string_view key, std::optional<std::string_view> value,
                        std::optional<Duration> ttl = {});
     std::shared_ptr<const tables::View> view();
+    static const tables::View& view_of(const TableSnapshot& snapshot) { return snapshot.view(); }
     void add_watcher(std::shared_ptr<TableWatcher> watcher);
     OpId start_sync(Duration timeout, Completion<endpoint::Finish> done, OpId id);
     bool is_caught_up();

@@ -3,6 +3,7 @@
 #include "api/blocking_calls.hpp"
 #include "api/running_node.hpp"
 #include "base/lasting.hpp"
+#include "base/seams/table_entries.hpp"
 #include "memberlist/memberlist.hpp"
 
 namespace memberlist {
@@ -27,15 +28,26 @@ std::vector<TableEntry> TableSnapshot::entries(std::string_view key) const {
     return found;
 }
 
+void visit_entries(const TableSnapshot& snapshot, std::string_view prefix,
+                   FunctionRef<bool(const EntryView&)> visit) {
+    bool wants_more = true;
+    for (const auto& map : api::RunningTable::view_of(snapshot).maps) {
+        map->visit_from(prefix, [&](std::string_view key, std::string_view value) {
+            if (!key.starts_with(prefix)) return false;
+            wants_more = visit({map->writer(), key, value});
+            return wants_more;
+        });
+        if (!wants_more) return;
+    }
+}
+
 std::vector<TableEntry> TableSnapshot::entries_with_prefix(std::string_view prefix, std::size_t most) const {
     std::vector<TableEntry> found;
-    for (const auto& map : view().maps) {
-        map->visit_from(prefix, [&](std::string_view key, std::string_view value) {
-            if (!key.starts_with(prefix) || found.size() == most) return false;
-            found.push_back({map->writer(), std::string(key), std::string(value)});
-            return true;
-        });
-    }
+    visit_entries(*this, prefix, [&](const EntryView& entry) {
+        if (found.size() == most) return false;
+        found.push_back({std::string(entry.member), std::string(entry.key), std::string(entry.value)});
+        return true;
+    });
     return found;
 }
 

@@ -1,5 +1,6 @@
 #include "agent/commands/table_follower.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "agent/commands/answer_text.hpp"
@@ -18,6 +19,21 @@ void add_bytes(Json& object, const std::string& field, const std::string& bytes)
 
 std::string table_event(const Json& data) { return "data: " + tools::json_text(data) + "\n\n"; }
 
+// As TableSnapshot::changes_since(), but looks at only one key of each member.
+std::vector<TableChange> changes_of_key(const std::string& key, const TableSnapshot& earlier,
+                                        const TableSnapshot& later) {
+    std::vector<TableChange> changes;
+    for (TableEntry& entry : earlier.entries(key)) {
+        if (!later.find(entry.member, key)) changes.push_back({std::move(entry.member), key, std::nullopt});
+    }
+    for (TableEntry& entry : later.entries(key)) {
+        if (earlier.find(entry.member, key) != entry.value)
+            changes.push_back({std::move(entry.member), key, std::move(entry.value)});
+    }
+    std::ranges::sort(changes, {}, &TableChange::member);
+    return changes;
+}
+
 }  // namespace
 
 Json entry_json(const TableChange& change) {
@@ -32,9 +48,10 @@ TableFollower::TableFollower(AgentTables::Lease table, Options options, EventFee
     : table_(std::move(table)),
       key_(std::move(options.key)),
       mark_(options.wants_mark ? Mark::awaits_catch_up : Mark::not_owed) {
-    watch_ = table_->watch_prefix(key_, [this, &feed](const TableChange&) {
+    const auto on_change = [this, &feed](const TableChange&) {
         if (!has_news_.exchange(true)) feed.wake_followers();
-    });
+    };
+    watch_ = key_.empty() ? table_->watch(on_change) : table_->watch(key_, on_change);
 }
 
 std::string TableFollower::next() {
@@ -62,9 +79,9 @@ void TableFollower::collect_changes() {
     }
     if (!has_news_.exchange(false)) return;
     const TableSnapshot earlier = std::exchange(seen_, table_->snapshot());
-    for (TableChange& change : seen_.changes_since(earlier)) {
-        if (key_.empty() || change.key == key_) unsent_.push_back(std::move(change));
-    }
+    for (TableChange& change :
+         key_.empty() ? seen_.changes_since(earlier) : changes_of_key(key_, earlier, seen_))
+        unsent_.push_back(std::move(change));
 }
 
 }  // namespace memberlist::agent

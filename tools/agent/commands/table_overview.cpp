@@ -10,6 +10,7 @@
 #include "agent/commands/command_table.hpp"
 #include "agent/events/exact_bytes.hpp"
 #include "agent/node/agent_tables.hpp"
+#include "base/seams/table_entries.hpp"
 
 namespace memberlist::agent {
 
@@ -34,22 +35,29 @@ public:
         for (std::string word; input >> word;) words_.try_emplace(word, word, options);
     }
 
-    // The entries with that key come first, because its words may occur in all others.
-    std::vector<TableEntry> find_in(const TableSnapshot& snapshot) const {
-        std::vector<TableEntry> entries = snapshot.entries();
-        const auto has_key = [&](const TableEntry& entry) { return entry.key == filter_; };
-        std::erase_if(entries, [&](const TableEntry& entry) { return !has_key(entry) && !has_words(entry); });
-        std::stable_partition(entries.begin(), entries.end(), has_key);
-        return entries;
+    // Returns the number of matches, and the first of them in `first`. The entries with that key come
+    // first, because its words may occur in all others.
+    std::size_t find_in(const TableSnapshot& snapshot, std::vector<TableEntry>& first) const {
+        first = snapshot.entries(filter_);
+        std::size_t matches = first.size();
+        std::string text;
+        visit_entries(snapshot, {}, [&](const EntryView& entry) {
+            if (entry.key == filter_ || !has_words(entry, text)) return true;
+            if (++matches <= overview_entries)
+                first.push_back(
+                    {std::string(entry.member), std::string(entry.key), std::string(entry.value)});
+            return true;
+        });
+        return matches;
     }
 
 private:
     // Looks only at the bytes that the overview shows, so that a reader can see why the entry
-    // matches.
-    bool has_words(const TableEntry& entry) const {
-        std::string text;
-        for (const std::string* field : {&entry.member, &entry.key, &entry.value})
-            text.append(*field, 0, overview_text_bytes).push_back(' ');
+    // matches. `text` is room for them.
+    bool has_words(const EntryView& entry, std::string& text) const {
+        text.clear();
+        for (const std::string_view field : {entry.member, entry.key, entry.value})
+            text.append(field, 0, overview_text_bytes).push_back(' ');
         return std::ranges::all_of(
             words_, [&](const auto& word) { return re2::RE2::PartialMatch(text, word.second); });
     }
@@ -75,9 +83,12 @@ Json overview_of(const std::string& name, const Table& table, const std::optiona
                   {"omitted_members", snapshot.omitted_members().size()},
                   {"caught_up", is_caught_up},
                   {"first_entries", Json::array()}};
-    std::vector<TableEntry> entries =
-        search ? search->find_in(snapshot) : snapshot.entries_with_prefix({}, overview_entries);
-    if (search) overview["matches"] = entries.size();
+    std::vector<TableEntry> entries;
+    if (search) {
+        overview["matches"] = search->find_in(snapshot, entries);
+    } else {
+        entries = snapshot.entries_with_prefix({}, overview_entries);
+    }
     entries.resize(std::min(entries.size(), overview_entries));
     for (const TableEntry& entry : entries) {
         Json& fields = overview["first_entries"].emplace_back(Json{{"member", entry.member}});
