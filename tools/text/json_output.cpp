@@ -42,4 +42,46 @@ std::string json_text(const nlohmann::ordered_json& value) {
     return escaped;
 }
 
+bool is_plain_text(std::string_view text) {
+    return std::ranges::all_of(text, [](char c) { return c >= ' ' && c < 0x7f && c != '"' && c != '\\'; });
+}
+
+void JsonWriter::separate() {
+    const char last = json_.empty() ? '[' : json_.back();
+    if (last != '[' && last != '{' && last != ':') json_ += ',';
+}
+
+JsonWriter& JsonWriter::open(char bracket) {
+    separate();
+    json_ += bracket;
+    return *this;
+}
+
+JsonWriter& JsonWriter::close(char bracket) {
+    json_ += bracket;
+    return *this;
+}
+
+JsonWriter& JsonWriter::key(std::string_view name) {
+    text(name).json_ += ':';
+    return *this;
+}
+
+JsonWriter& JsonWriter::text(std::string_view bytes) {
+    if (!is_plain_text(bytes)) return value(bytes);
+    open('"').json_ += bytes;
+    return close('"');
+}
+
+JsonWriter& JsonWriter::value(const nlohmann::ordered_json& any) {
+    separate();
+    json_ += any.is_null() ? "null" : json_text(any);
+    return *this;
+}
+
+JsonWriter& JsonWriter::fields(const nlohmann::ordered_json& object) {
+    for (const auto& field : object.items()) key(field.key()).value(field.value());
+    return *this;
+}
+
 }  // namespace memberlist::tools

@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "agent/commands/serf_commands.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
@@ -71,7 +72,7 @@ std::string help_with(Needs needs, std::string_view help) {
            std::string(help.substr(1));
 }
 
-Result<Json> run(const Command& command, CommandContext& node, const Json& arguments) {
+Result<std::string> run(const Command& command, CommandContext& node, const Json& arguments) {
     if (!arguments.is_object()) return Error{Errc::invalid_argument, "the arguments must be a JSON object"};
     for (const Argument& argument : command.arguments) {
         if (const char* const fault = fault_of(argument, arguments, node))
@@ -83,7 +84,8 @@ Result<Json> run(const Command& command, CommandContext& node, const Json& argum
             return Error{Errc::invalid_argument, "there is no argument '" + name + "'"};
     }
     if (const auto serf = serf_of(node); !serf && command.needs == Needs::serf) return serf.error();
-    return command.run(node, arguments);
+    if (command.write != nullptr) return command.write(node, arguments);
+    return command.run(node, arguments).transform(tools::json_text);
 }
 
 std::string text_in(const Json& arguments, const char* name) { return arguments.value(name, std::string()); }

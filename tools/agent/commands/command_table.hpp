@@ -110,6 +110,8 @@ struct Command {
     Errc not_found = Errc::ok;
     /// Runs on any thread and may block. Receives the arguments by name; they have been checked.
     Result<Json> (*run)(CommandContext& node, const Json& arguments) = nullptr;
+    /// Set instead of `run` if the answer can be long. Returns it as text, from a JsonWriter.
+    Result<std::string> (*write)(CommandContext& node, const Json& arguments) = nullptr;
     /// Set instead of `run` if the answer is a stream. The arguments have not been checked, so
     /// there may be unknown ones.
     Result<NextMessages> (*follow)(CommandContext& node, const Json& arguments) = nullptr;
@@ -144,11 +146,12 @@ const Command* find_command(std::string_view name);
 // runs with --serf.
 std::string help_with(Needs needs, std::string_view help);
 
-// Checks `arguments`, a JSON object, and calls `command.run`.
+// Checks `arguments`, a JSON object, and calls `command.run` or `command.write`. Returns the answer
+// as JSON on one line.
 // Errors:
 // - `invalid_argument`: the message names the argument and says what is allowed, or names --serf.
 // - Any error of the command.
-Result<Json> run(const Command& command, CommandContext& node, const Json& arguments);
+Result<std::string> run(const Command& command, CommandContext& node, const Json& arguments);
 
 // --- for the files that define commands, one file per subject ------------------------------------
 

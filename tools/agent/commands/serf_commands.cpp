@@ -162,11 +162,11 @@ RpcAnswer serve_info(const RpcRequest& request) { return {{}, agent_info(request
 RpcAnswer serve_own_command(const RpcRequest& request) {
     const std::string name = rpc::text_of(request.body, "Name");
     const Command* const command = find_command(name);
-    if (command == nullptr || command->run == nullptr)
+    if (command == nullptr || (command->run == nullptr && command->write == nullptr))
         return {"there is no command '" + name + "'", {{"Answer", ""}}};
     const auto answer =
         run(*command, request.node, Json::parse(rpc::text_of(request.body, "Arguments"), nullptr, false));
-    return {error_of(answer), {{"Answer", answer ? tools::json_text(*answer) : ""}}};
+    return {error_of(answer), {{"Answer", answer.value_or("")}}};
 }
 
 }  // namespace

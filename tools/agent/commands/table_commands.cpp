@@ -3,6 +3,7 @@
 #include "agent/commands/table_follower.hpp"
 #include "agent/commands/table_overview.hpp"
 #include "agent/node/agent_tables.hpp"
+#include "base/seams/table_entries.hpp"
 #include "memberlist/encoding.hpp"
 #include "text/text_codec.hpp"
 
@@ -93,22 +94,29 @@ Result<void> prepare_read(CommandContext& node, Table& table, const Json& argume
     return arguments.value("sync", false) ? table.sync(timeout) : Result<void>();
 }
 
-Result<Json> read_entries(CommandContext& node, const Json& arguments) {
+Result<std::string> read_entries(CommandContext& node, const Json& arguments) {
     auto table = open_table(node, arguments);
     if (!table) return table.error();
     if (const auto synced = prepare_read(node, **table, arguments); !synced)
         return Error{synced.error().code, "the table is not in sync: " + synced.error().message()};
     const TableSnapshot snapshot = (*table)->snapshot();
-    Json answer{{"entries", Json::array()}};
-    for (TableEntry& entry : arguments.contains("key")
-                                 ? snapshot.entries(text_in(arguments, "key"))
-                                 : snapshot.entries_with_prefix(text_in(arguments, "prefix")))
-        answer["entries"].push_back(entry_json({entry.member, entry.key, std::move(entry.value)}));
+    tools::JsonWriter answer;
+    answer.open('{').key("entries").open('[');
+    if (arguments.contains("key")) {
+        for (const TableEntry& entry : snapshot.entries(text_in(arguments, "key")))
+            write_entry(entry.member, entry.key, entry.value, answer);
+    } else {
+        visit_entries(snapshot, text_in(arguments, "prefix"), [&](const EntryView& entry) {
+            write_entry(entry.member, entry.key, entry.value, answer);
+            return true;
+        });
+    }
+    answer.close(']');
     if (const auto omitted = snapshot.omitted_members(); !omitted.empty())
-        answer["warning"] = "the entries of " +
-                            render_text(omitted.front(), name_bytes_shown, TextForm::quoted) +
-                            (omitted.size() > 1 ? " and others" : "") + " do not fit --table-total-bytes";
-    return answer;
+        answer.key("warning").text(
+            "the entries of " + render_text(omitted.front(), name_bytes_shown, TextForm::quoted) +
+            (omitted.size() > 1 ? " and others" : "") + " do not fit --table-total-bytes");
+    return answer.close('}').take();
 }
 
 std::vector<std::string> note_cut_values(const Json& answer) {
@@ -172,12 +180,12 @@ std::vector<Command> table_commands() {
         {.name = "table get",
          .help = "Print each member's entry for a key",
          .arguments = {table_name, entry_key, sync_first},
-         .run = read_entries,
+         .write = read_entries,
          .notes = note_cut_values},
         {.name = "table list",
          .help = "Print the entries of all members",
          .arguments = {table_name, {"prefix", Arg::optional, "Only keys that begin with this"}, sync_first},
-         .run = read_entries,
+         .write = read_entries,
          .notes = note_cut_values},
         {.name = "table search",
          .help = "Search the entries of the open tables",

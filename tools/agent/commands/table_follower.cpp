@@ -6,18 +6,12 @@
 #include "agent/commands/answer_text.hpp"
 #include "agent/events/event_feed.hpp"
 #include "agent/events/exact_bytes.hpp"
-#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
-void add_bytes(Json& object, const std::string& field, const std::string& bytes) {
-    object[field] = bytes;
-    add_base64_if_binary(field, bytes, object);
-}
-
-std::string table_event(const Json& data) { return "data: " + tools::json_text(data) + "\n\n"; }
+std::string table_event(const std::string& json) { return "data: " + json + "\n\n"; }
 
 // As TableSnapshot::changes_since(), but looks at only one key of each member.
 std::vector<TableChange> changes_of_key(const std::string& key, const TableSnapshot& earlier,
@@ -36,12 +30,15 @@ std::vector<TableChange> changes_of_key(const std::string& key, const TableSnaps
 
 }  // namespace
 
-Json entry_json(const TableChange& change) {
-    Json object{{"member", change.member}, {"key", nullptr}, {"value", nullptr}};
-    add_bytes(object, "key", change.key);
-    if (change.value) add_bytes(object, "value", *change.value);
-    add_base64_if_binary("member", change.member, object);
-    return object;
+void write_entry(std::string_view member, std::string_view key, std::optional<std::string_view> value,
+                 tools::JsonWriter& out) {
+    out.open('{').key("member").text(member).key("key").text(key).key("value");
+    value ? out.text(*value) : out.value(nullptr);
+    Json exact;
+    add_base64_if_binary("key", key, exact);
+    add_base64_if_binary("value", value.value_or(""), exact);
+    add_base64_if_binary("member", member, exact);
+    out.fields(exact).close('}');
 }
 
 TableFollower::TableFollower(AgentTables::Lease table, Options options, EventFeed& feed)
@@ -58,10 +55,14 @@ std::string TableFollower::next() {
     constexpr std::size_t usual_bytes = std::size_t{16} * 1024;
     if (unsent_.empty()) collect_changes();
     std::string text;
-    for (; !unsent_.empty() && text.size() < usual_bytes; unsent_.pop_front())
-        text += table_event(entry_json(unsent_.front()));
+    for (; !unsent_.empty() && text.size() < usual_bytes; unsent_.pop_front()) {
+        tools::JsonWriter json;
+        write_entry(unsent_.front().member, unsent_.front().key, unsent_.front().value, json);
+        text += table_event(json.take());
+    }
     if (mark_ == Mark::follows_unsent && unsent_.empty()) {
-        text += table_event({{"caught_up", true}, {"omitted_members", seen_.omitted_members().size()}});
+        text += table_event(
+            tools::json_text({{"caught_up", true}, {"omitted_members", seen_.omitted_members().size()}}));
         mark_ = Mark::not_owed;
     }
     return text;

@@ -12,12 +12,13 @@
 
 #include "agent/commands/commands.hpp"
 #include "agent/node/agent_tables.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
-// Returns the JSON form of an entry, as streams and answers show it. The value of a removed entry
-// is null.
-Json entry_json(const TableChange& change);
+// Writes an entry as streams and answers show it. A removed entry has no value.
+void write_entry(std::string_view member, std::string_view key, std::optional<std::string_view> value,
+                 tools::JsonWriter& out);
 
 class TableFollower {
 public:

@@ -5,12 +5,15 @@
 
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
-bool is_binary(std::string_view bytes) { return render_text(bytes, bytes.size(), TextForm::utf8) != bytes; }
+bool is_binary(std::string_view bytes) {
+    return !tools::is_plain_text(bytes) && render_text(bytes, bytes.size(), TextForm::utf8) != bytes;
+}
 
 }  // namespace
 

@@ -35,7 +35,9 @@ TEST_CASE("members shows binary metadata as it is, and its size if it is cut", "
 
 TEST_CASE("an entry with a binary value is shown as it is, and with its size if it is cut", "[tools]") {
     const auto printed = [](const std::string& value) {
-        return last_printed_line({{"entries", Json::array({entry_json({"a", "k", value})})}});
+        tools::JsonWriter entry;
+        write_entry("a", "k", value, entry);
+        return last_printed_line({{"entries", Json::array({Json::parse(entry.take())})}});
     };
     CHECK_THAT(printed("\xff\x80"), Catch::Contains(R"("\xff\x80")"));
     CHECK_THAT(printed(std::string(90, '\xff')),

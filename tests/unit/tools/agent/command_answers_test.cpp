@@ -4,6 +4,7 @@
 #include "agent/commands/command_table.hpp"
 #include "agent/commands/key_rotation.hpp"
 #include "agent/node/peer_observations.hpp"
+#include "command_answer.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
@@ -37,7 +38,7 @@ struct BereftNode {
         peers.on_event(NodeLeft{gone});
     }
     Result<Json> call(const std::string& command, const Json& arguments) {
-        return run(*find_command(command), node, arguments);
+        return parsed_answer(command, node, arguments);
     }
     std::string last_line(const Json& arguments) {
         const auto ask = [this](const std::string& command, const Json& given) {
@@ -59,7 +60,7 @@ TEST_CASE("every command has a topic and one way to run, and no two share a rout
     for (const Command& command : commands()) {
         INFO(command.name);
         CHECK_FALSE(command.topic.empty());
-        const int ways = (command.run != nullptr) + (command.follow != nullptr) +
+        const int ways = (command.run != nullptr) + (command.write != nullptr) + (command.follow != nullptr) +
                          (command.run_in_client != nullptr) + (command.parser != Command::Parser::arguments);
         CHECK(ways == 1);
         for (const std::string& path : command.paths()) CHECK(routes.emplace(command.changes, path).second);
@@ -158,7 +159,7 @@ TEST_CASE("a rotation that is refused prints nothing, and asks no other member",
         KeyRotation rotation(
             to_base64(Bytes(16, 2)),
             [&](const std::string& command, const Json& given) {
-                return run(*find_command(command), node, given);
+                return parsed_answer(command, node, given);
             },
             [&](const std::string& line) { lines.push_back(line); });
         CHECK_THAT(rotation.advance().error().message(),

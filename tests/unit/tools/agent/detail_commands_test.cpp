@@ -2,6 +2,7 @@
 #include "agent/commands/command_table.hpp"
 #include "agent/node/peer_list.hpp"
 #include "agent/node/peer_observations.hpp"
+#include "command_answer.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 
@@ -24,7 +25,7 @@ Config config_of(const std::string& name) {
 struct AskedNode {
     Result<Json> run(std::string_view command, const Json& arguments = Json::object()) {
         CommandContext node{.list = list, .keyring = nullptr, .peers = &peers, .peer_list = &peer_list};
-        return agent::run(*find_command(command), node, arguments);
+        return parsed_answer(command, node, arguments);
     }
 
     PeerObservations peers;

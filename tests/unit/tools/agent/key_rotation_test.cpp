@@ -6,6 +6,7 @@
 #include <map>
 
 #include "agent/commands/key_commands.hpp"
+#include "command_answer.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
@@ -41,7 +42,7 @@ struct Cluster {
         CommandContext node{nodes[0].memberlist(), keyrings[0], nodes[0]};
         node.is_in_consul = is_in_consul;
         node.saves_keys = [this] { return saves_keys; };
-        return run(*find_command(command), node, arguments);
+        return parsed_answer(command, node, arguments);
     }
     KeyRotation rotation(std::string key) {
         return {std::move(key),
@@ -253,7 +254,7 @@ TEST_CASE("an agent without Serf refuses to rotate", "[tools]") {
     KeyRotation rotation(
         to_base64(new_key),
         [&](const std::string& command, const Json& arguments) {
-            return run(*find_command(command), node, arguments);
+            return parsed_answer(command, node, arguments);
         },
         [](const std::string&) {});
     CHECK(rotation.advance().error().code == Errc::invalid_argument);

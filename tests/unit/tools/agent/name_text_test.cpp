@@ -6,6 +6,7 @@
 #include "agent/commands/command_table.hpp"
 #include "agent/node/reachability_answers.hpp"
 #include "agent/system/error_output.hpp"
+#include "command_answer.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 
@@ -41,7 +42,7 @@ struct OddlyNamedAgents {
     // Asks the first agent.
     Json call(const std::string& command, const Json& arguments = Json::object()) {
         CommandContext node{agents[0].memberlist(), keyring, agents[0]};
-        const auto answer = run(*find_command(command), node, arguments);
+        const auto answer = parsed_answer(command, node, arguments);
         if (!answer) FAIL(answer.error().message());
         return *answer;
     }

@@ -6,6 +6,7 @@
 #include "agent/commands/streams.hpp"
 #include "agent/events/event_feed.hpp"
 #include "agent/events/log_history.hpp"
+#include "command_answer.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 
@@ -31,7 +32,7 @@ struct TestAgent {
     TestAgent& operator=(const TestAgent&) = delete;
 
     Result<Json> call(const std::string& command, const Json& arguments = Json::object()) {
-        return run(*find_command(command), *node, arguments);
+        return parsed_answer(command, *node, arguments);
     }
     std::vector<std::string> members(const Json& filters) {
         std::vector<std::string> names;
@@ -107,7 +108,7 @@ TEST_CASE("an agent without Serf refuses the commands and filters for Serf", "[t
     EventFeed feed;
     CommandContext node{.list = network.create(config).value(), .keyring = nullptr, .events = &feed};
     const auto refuses = [&](const std::string& command, const Json& arguments) {
-        return run(*find_command(command), node, arguments).error().code == Errc::invalid_argument;
+        return parsed_answer(command, node, arguments).error().code == Errc::invalid_argument;
     };
     CHECK(refuses("members", {{"status", "alive"}}));
     CHECK(refuses("members", {{"state", "leaving"}}));

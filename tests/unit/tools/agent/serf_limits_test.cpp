@@ -5,6 +5,7 @@
 #include "agent/commands/key_rotation.hpp"
 #include "agent/commands/reachability.hpp"
 #include "agent/commands/streams.hpp"
+#include "command_answer.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
@@ -32,7 +33,7 @@ struct PairWithKeys {
     Result<Json> call(const std::string& command, const Json& arguments = Json::object()) const {
         CommandContext node{a.memberlist(), ours, a};
         node.saves_keys = [] { return true; };
-        return run(*find_command(command), node, arguments);
+        return parsed_answer(command, node, arguments);
     }
 
     testing::Network network;

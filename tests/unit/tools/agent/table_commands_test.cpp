@@ -1,6 +1,7 @@
 // The agent's commands for tables, in virtual time.
 #include "agent/commands/command_table.hpp"
 #include "agent/node/agent_tables.hpp"
+#include "command_answer.hpp"
 #include "memberlist/testing.hpp"
 #include "support/catch.hpp"
 
@@ -24,7 +25,7 @@ struct TableAgent {
         return network.create(config).value();
     }
     Result<Json> call(const std::string& command, const Json& arguments) {
-        return run(*find_command(command), node, arguments);
+        return parsed_answer(command, node, arguments);
     }
     Result<Json> set(Json arguments) {
         arguments.update({{"table", "t"}, {"key", "k"}});
