@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "text/character.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::tools {
 
@@ -20,6 +21,7 @@ constexpr CharacterRange accent_ranges[] = {{0x300, 0x36f}};
 
 // Returns the width of `text` in columns of a terminal.
 std::size_t characters(std::string_view text) {
+    if (is_plain_text(text)) return text.size();
     std::size_t columns = 0;
     for (Character next; !text.empty(); text.remove_prefix(next.bytes)) {
         next = first_character(text);
@@ -31,7 +33,7 @@ std::size_t characters(std::string_view text) {
 }  // namespace
 
 std::string readable_text(std::string_view text, std::size_t limit, TextForm form) {
-    if (text.size() > limit || render_text(text, limit, TextForm::utf8) != text)
+    if (text.size() > limit || is_plain_text(text) || render_text(text, limit, TextForm::utf8) != text)
         return render_text(text, limit, form);
     // `masked` is `text` with an "x" for each visible non-ASCII character. If render_text() leaves
     // `masked` unchanged, `text` needs no quotes.

@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "agent/commands/exact_answer.hpp"
+#include "base/plain_text.hpp"
 #include "io/standard_streams.hpp"
 #include "memberlist/text.hpp"
 #include "text/json_output.hpp"
@@ -28,20 +29,21 @@ std::size_t cell_bytes(const std::string& column) {
                                                   : cell_bytes_max;
 }
 
+std::string shown_text(const std::string& text, std::size_t limit, TextForm form = TextForm::field) {
+    return text.empty() ? "-" : tools::readable_text(text, limit, form);
+}
+
 // A list becomes "1,2", and an object "role=web,zone=a".
 std::string shown(const Json& value, std::size_t limit, TextForm form = TextForm::field) {
     if (value.is_number() || value.is_boolean()) return value.dump();
     if (value.empty()) return "-";
-    if (value.is_string()) {
-        const auto& text = value.get_ref<const std::string&>();
-        return text.empty() ? "-" : tools::readable_text(text, limit, form);
-    }
+    if (value.is_string()) return shown_text(value.get_ref<const std::string&>(), limit, form);
     std::string text;
-    for (const auto& [name, entry] : value.items()) {
+    for (auto entry = value.begin(); entry != value.end(); ++entry) {
         if (!text.empty()) text += ',';
-        if (value.is_object()) text += shown(name, limit) + '=';
-        text += entry.is_string() ? tools::readable_text(entry.get<std::string>(), limit, form)
-                                  : shown(entry, limit);
+        if (value.is_object()) text.append(shown_text(entry.key(), limit)) += '=';
+        text += entry->is_string() ? tools::readable_text(entry->get_ref<const std::string&>(), limit, form)
+                                   : shown(*entry, limit);
     }
     return text;
 }
@@ -57,7 +59,8 @@ bool is_table(const Json& value) {
 }
 
 std::string cell_of(const Json& row, const std::string& column) {
-    const Json value = row.value(column, Json(""));
+    if (!row.contains(column)) return "-";
+    const Json& value = row[column];
     const std::size_t limit = cell_bytes(column);
     // When a hex or base64 field is cut, show the size of the decoded bytes, not of the encoded
     // text.
@@ -70,11 +73,13 @@ std::string cell_of(const Json& row, const std::string& column) {
     return shown(value, limit, column == "note" ? TextForm::sentence : TextForm::field);
 }
 
-void add_table(Json rows, std::vector<std::string>& lines) {
+void add_table(Json& rows, std::vector<std::string>& lines) {
     if (rows.empty()) return;
     for (Json& row : rows) row = with_exact_bytes(std::move(row));
     Json columns = Json::object();  // some rows have more fields than others
-    for (const Json& row : rows) columns.update(row);
+    for (const Json& row : rows) {
+        for (auto field = row.begin(); field != row.end(); ++field) columns[field.key()] = nullptr;
+    }
     std::vector<tools::TextRow> cells(1);
     for (const auto& [name, value] : columns.items()) {
         std::string heading = render_text(name, cell_bytes_max, TextForm::printable);
@@ -84,7 +89,9 @@ void add_table(Json rows, std::vector<std::string>& lines) {
     }
     for (const Json& row : rows) {
         tools::TextRow& line = cells.emplace_back();
-        for (const auto& [name, value] : columns.items()) line.push_back(cell_of(row, name));
+        line.reserve(columns.size());
+        for (auto column = columns.begin(); column != columns.end(); ++column)
+            line.push_back(cell_of(row, column.key()));
     }
     for (std::string& line : tools::text_table(cells)) lines.push_back(std::move(line));
 }
@@ -121,7 +128,7 @@ Result<Json> parse_answer(std::string_view text) {
 
 std::vector<std::string> answer_lines(const Json& answer) {
     std::vector<std::string> lines;
-    const Json exact = with_exact_bytes(answer);
+    Json exact = with_exact_bytes(answer);
     for (const auto& [field, value] : exact.items()) {
         const std::string name = render_text(field, cell_bytes_max, TextForm::printable);
         if (is_table(value)) {
@@ -146,7 +153,7 @@ void print_warning(const std::string& text) { print_note(line_of("warning", text
 void print_answer(const Json& answer, PrintAnswer lines, PrintAnswer notes, bool as_json) {
     if (answer.contains("warning")) print_warning(answer.value("warning", ""));
     if (as_json) return tools::print_line(tools::json_text(answer));
-    for (const std::string& line : lines(answer)) tools::print_line(line);
+    if (const auto all = lines(answer); !all.empty()) tools::print_line(joined(all, "\n"));
     if (notes == nullptr) return;
     for (const std::string& line : notes(answer)) print_note(line);
 }
