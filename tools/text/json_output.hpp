@@ -12,9 +12,9 @@ namespace memberlist::tools {
 // same text. Bytes that are not UTF-8 become U+FFFD.
 std::string json_text(const nlohmann::ordered_json& value);
 
-// Writes what json_text() would, piece by piece. It is for long lists, whose tree would take several
-// times their memory and most of their time. The caller pairs the brackets, and begins each value of
-// an object with key().
+// Writes what json_text() would, piece by piece. It is for long lists, whose tree would take
+// several times their memory and most of their time. The caller pairs the brackets, and begins each
+// value of an object with key().
 class JsonWriter {
 public:
     JsonWriter& open(char bracket);

@@ -50,7 +50,7 @@ std::string Command::path() const {
 }
 
 std::vector<std::string> Command::paths() const {
-    if (run == nullptr && follow == nullptr) return {};
+    if (run == nullptr && write == nullptr && follow == nullptr) return {};
     if (other_path.empty()) return {path()};
     return {path(), std::string(other_path)};
 }

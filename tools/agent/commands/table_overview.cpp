@@ -35,8 +35,8 @@ public:
         for (std::string word; input >> word;) words_.try_emplace(word, word, options);
     }
 
-    // Returns the number of matches, and the first of them in `first`. The entries with that key come
-    // first, because its words may occur in all others.
+    // Returns the number of matches, and the first of them in `first`. The entries with that key
+    // come first, because its words may occur in all others.
     std::size_t find_in(const TableSnapshot& snapshot, std::vector<TableEntry>& first) const {
         first = snapshot.entries(filter_);
         std::size_t matches = first.size();

@@ -53,6 +53,8 @@ public:
         context_.poll();
     }
 
+    Members members() const { return node_.snapshot(); }
+
     // Returns the mean cost of a change while a reader holds the list from just before it.
     Allocated cost_of_a_change() {
         constexpr std::size_t changes = 2'000;
@@ -129,6 +131,20 @@ TEST_CASE("a lookup by name compares one name and allocates nothing, however man
     CHECK(compared <= members + members / 1'000);  // a few hashes of 32 bits are equal
     CHECK(all.blocks == 0);
     CHECK(index.longest_search() < 100);
+}
+
+TEST_CASE("an owner's filter sees each member as it is, without an allocation for each") {
+    const ChurningNode node(1'000);
+    const Members members = node.members();
+    std::size_t asked = 0;
+    const Allocated all =
+        allocated_by([&] { std::ignore = members.owner("key", [&](const Node&) { return ++asked == 0; }); });
+    CHECK(asked == members.size());
+    CHECK(all.blocks < 20);
+    const auto differs = [&](const Node& shown) {
+        return members.find(shown.name).value().meta != shown.meta;
+    };
+    CHECK_FALSE(members.owner("key", differs));
 }
 
 TEST_CASE("changing and reading the members costs no more allocations in a large cluster") {

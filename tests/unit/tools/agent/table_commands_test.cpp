@@ -120,6 +120,27 @@ TEST_CASE("table watch: a key without entries gets only the mark", "[tools]") {
     CHECK(waiting_events(agent.watch({{"key", "web"}, {"mark", true}}).value()) == mark_event);
 }
 
+TEST_CASE("table watch: a key's entries come, change and go, and longer keys stay out", "[tools]") {
+    TableAgent agent;
+    agent.at_seed.set("k", "1").value();
+    agent.at_seed.set("key", "other").value();
+    agent.catch_up();
+    const NextMessages next = agent.watch({{"key", "k"}}).value();
+    const auto news = [&] {
+        agent.network.run_for(5s);
+        return waiting_events(next);
+    };
+    const auto event = [](const std::string& member, const std::string& value) {
+        return R"(data: {"member":")" + member + R"(","key":"k","value":)" + value + "}\n\n";
+    };
+    CHECK(news() == event("seed", R"("1")"));
+    agent.table().set("k", "2").value();
+    CHECK(news() == event("agent", R"("2")"));
+    agent.table().set("k", "").value();
+    agent.at_seed.erase("k").value();
+    CHECK(news() == event("agent", R"("")") + event("seed", "null"));
+}
+
 TEST_CASE("table watch: an empty table gets one mark when it has caught up, on request only", "[tools]") {
     TableAgent agent;
     CHECK_FALSE(agent.watch({{"mark", "yes"}}));
