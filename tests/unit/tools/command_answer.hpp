@@ -5,7 +5,7 @@
 
 namespace memberlist::agent {
 
-inline Result<Json> parsed_answer(const std::string& command, CommandContext& node, const Json& arguments) {
+inline Result<Json> parsed_answer(std::string_view command, CommandContext& node, const Json& arguments) {
     const auto text = run(*find_command(command), node, arguments);
     if (!text) return text.error();
     return Json::parse(*text);
