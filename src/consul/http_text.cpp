@@ -80,6 +80,7 @@ Result<HttpAnswer> decompressed(HttpAnswer answer, std::size_t bytes_max) {
         if (text.size() > bytes_max - answer.body.size()) return too_large(bytes_max);
         answer.body += text;
     }
+    if (stream.avail_in != 0) return Error{Errc::malformed_message, "the answer goes on after its gzip"};
     return answer;
 }
 

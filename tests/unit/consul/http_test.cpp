@@ -140,6 +140,10 @@ TEST_CASE("gzip that is cut short or damaged is refused") {
     }
 }
 
+TEST_CASE("an answer is not cut at the end of its first gzip") {
+    CHECK(gunzip(small_member() + small_member(), 100).error().code == Errc::malformed_message);
+}
+
 TEST_CASE("the optional parts of gzip's header are skipped") {
     const std::string extra_name_comment_checksum = from_hex("1f8b081e0000000002ff020000006e006300e593");
     CHECK(gunzip(extra_name_comment_checksum + small_member().substr(12), 2).value() == "[]");
