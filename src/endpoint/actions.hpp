@@ -87,6 +87,7 @@ struct KeptReport {
     SocketAddress from{};
     Bytes buffer{};  // The message is the last `message_bytes` of this buffer.
     std::size_t message_bytes = 0;
+    std::size_t written_bytes = 0;  // the size on the wire of our last message on this stream
     // Why the stream has ended. A code of zero means that the stream is still open.
     Error end{Errc::ok};
 

@@ -59,6 +59,13 @@ void MessageQueue::extend_assumed(TimePoint now, TimePoint later) {
     }
 }
 
+Outgoing MessageQueue::take(MessageId message_id) {
+    auto entry = messages_.extract(message_id);
+    MEMBERLIST_ASSERT(!entry.empty() && entry.mapped().stage == Stage::unsent);
+    deadlines_.erase({entry.mapped().deadline, message_id});
+    return std::move(entry.mapped());
+}
+
 void MessageQueue::move_to(MessageQueue& other, MessageId message_id) {
     auto entry = messages_.extract(message_id);
     MEMBERLIST_ASSERT(!entry.empty() && entry.mapped().stage == Stage::unsent);

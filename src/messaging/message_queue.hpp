@@ -56,6 +56,8 @@ struct Outgoing {
     bool is_deadline_assumed = false;
     // Whether this is a request that another member has refused before.
     bool is_redirected = false;
+    // Whether this is a request that began while no other request to its member was open.
+    bool is_lone_request = false;
 
     MessageFacts facts() const {
         return {.kind = kind,
@@ -129,6 +131,8 @@ public:
     void expire(TimePoint now);
     // Postpones to `later` each deadline that has passed and has Outgoing::is_deadline_assumed.
     void extend_assumed(TimePoint now, TimePoint later);
+    // Removes a message without an outcome. The message must be in this queue, and unsent.
+    Outgoing take(MessageId message_id);
     // Moves a message to `other`. The message must be in this queue, and unsent.
     void move_to(MessageQueue& other, MessageId message_id);
 

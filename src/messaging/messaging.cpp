@@ -39,6 +39,7 @@ void Messaging::begin_drain(TimePoint now, TimePoint end_of_patience, TimePoint 
     }
     calls_.end_background();
     responder_.begin_drain(now);
+    enclosed_.begin_drain(now);
     drain_ = {.began = now, .end_of_patience = end_of_patience, .deadline = deadline, .last = last_ids()};
 }
 
@@ -76,6 +77,7 @@ bool Messaging::is_drained(TimePoint now) {
 Unsent Messaging::end_drain(TimePoint now) {
     const std::optional<Drain> drain = std::exchange(drain_, std::nullopt);
     responder_.end_drain();
+    enclosed_.end_drain();
     if (!drain || now < drain->end_of_patience) return {};
     // Messages and broadcasts that are newer than those of the drain have had little time, so they
     // go on while the leave is announced. So do answers, because their requests were handled.
@@ -127,6 +129,17 @@ void Messaging::report_drops(std::string_view cause, std::size_t messages, std::
 }
 
 // --- what the cluster did ------------------------------------------------------------------------
+
+// Our next batch would tell the member that its enclosed answer has arrived. So if there is no room
+// for the answer, that batch must take another connection.
+void Messaging::on_dialed_frame(TimePoint now, StreamId connection, const SocketAddress& from,
+                                BytesView frame, std::size_t wire_bytes) {
+    const BytesView answer = outbox_.on_frame(now, connection, frame, wire_bytes);
+    if (answer.empty()) return;
+    if (receiver_.on_record(now, answer, from, {.record = RecordId{}}) != StatusCode::accepted)
+        return outbox_.hang_up(now, connection);
+    context_.counters.count<&Stats::user_messages_received>();
+}
 
 void Messaging::on_gone(TimePoint now, const NodeLeft& event) {
     calls_.on_gone(now, event.node.name, event.graceful);
@@ -183,6 +196,7 @@ void Messaging::report(const Outcome& outcome) {
 
 // The outbox goes first, so that replies, for which callers wait, precede confirmations.
 void Messaging::flush(TimePoint now, Wire& wire) {
+    inbox_.collect_answers(now);
     outbox_.flush(now, wire);
     inbox_.flush(now, wire);
 }

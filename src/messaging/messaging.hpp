@@ -59,6 +59,10 @@ public:
     void stop();
 
     // --- what the cluster did ---
+    // A frame has come on a connection that we have dialed. `wire_bytes` is the size that our last
+    // frame had on the wire.
+    void on_dialed_frame(TimePoint now, StreamId connection, const SocketAddress& from, BytesView frame,
+                         std::size_t wire_bytes);
     void on_gone(TimePoint now, const NodeLeft& event);
     // Expires what has waited too long, and renews rate limits. Call it after each step of the
     // node.
@@ -118,7 +122,8 @@ private:
     Responder responder_{context_, outbox_, deliveries_};
     Broadcasts broadcasts_;
     Receiver receiver_{context_, broadcasts_, calls_, responder_, deliveries_};
-    Inbox inbox_{context_, receiver_, deliveries_};
+    EnclosedAnswers enclosed_{context_, outbox_};
+    Inbox inbox_{context_, receiver_, deliveries_, enclosed_};
     Loopback loopback_{context_, outbox_.local(), receiver_, deliveries_};
     std::map<OpId, Send> sends_;
     std::optional<Drain> drain_;

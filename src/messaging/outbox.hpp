@@ -36,11 +36,16 @@ public:
     // What the member is known to support. Null if no message to the member has needed a Peer yet.
     Capabilities* capabilities_of(std::string_view member);
 
+    // The member's queue for its connection, if that has one message, and that message would
+    // overtake no other by going out at once. Otherwise null.
+    MessageQueue* queue_with_one_message(std::string_view member);
+
     // Each of these calls the function of the same name on the Peer concerned.
     void check_for_restart(TimePoint now, const Node& member);
     void on_renewed(std::string_view member);
     void on_gone(TimePoint now, const std::string& member, bool has_left);
-    void on_frame(TimePoint now, StreamId connection, BytesView frame);
+    BytesView on_frame(TimePoint now, StreamId connection, BytesView frame, std::size_t wire_bytes = 0);
+    void hang_up(TimePoint now, StreamId connection);
     void on_closed(TimePoint now, StreamId connection, const Error& why);
     void on_one_shot_over(TimePoint now, OpId stream, const Error& result);
 
@@ -75,6 +80,7 @@ private:
     // Marks the peer as due, so that the next flush() advances it, and returns it.
     Peer& touch(Entry& entry);
     Peer* touch(std::string_view member);
+    Peer* touch(StreamId connection);
     Bytes preface_of(TimePoint now, const Outgoing& packet) const;
     void advance(TimePoint now, Entry& entry, Wire& wire);
     void assert_invariants() const;

@@ -35,7 +35,11 @@ public:
     void on_renewed();
     void on_gone(TimePoint now, bool has_left);
 
-    void on_frame(TimePoint now, BytesView frame);
+    // Returns the answer that the frame encloses, if any. `wire_bytes` is the size that our last
+    // frame had on the wire.
+    BytesView on_frame(TimePoint now, BytesView frame, std::size_t wire_bytes);
+    // Closes the connection, so that the member sends its last enclosed answer again.
+    void hang_up(TimePoint now);
     void on_closed(TimePoint now, const Error& why);
     // A stream with one message or one ping has ended.
     void on_one_shot_over(TimePoint now, OpId stream, const Error& result);
@@ -68,7 +72,7 @@ private:
     void send_duplicate(Outgoing& answer);
     void reroute(TimePoint now);
     void on_greeting(TimePoint now, BytesView frame);
-    void on_confirmation(TimePoint now, BytesView frame);
+    void on_confirmation(TimePoint now, BatchResult result);
     void on_process_known(const Capabilities& before);
     void on_setback(TimePoint now, Link::RetryDecision decision, const Error& why);
     void give_up(TimePoint now, const Error& why);

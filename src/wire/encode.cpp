@@ -48,10 +48,11 @@ void encode(const PacketMessage& message, Bytes& out) {
 
 std::size_t encoded_size(const Alive& message) { return 1 + msgpack::struct_bytes(message); }
 
-void encode_user_stream(BytesView payload, Bytes& out) {
-    const UserStreamHeader header{static_cast<std::int64_t>(payload.size())};
+void encode_user_stream(BytesView payload, Bytes& out, BytesView tail) {
+    const UserStreamHeader header{static_cast<std::int64_t>(payload.size() + tail.size())};
     append_message(MessageType::user, header, out);
     append(out, payload);
+    append(out, tail);
 }
 
 void encode_push_pull_header(bool join, std::size_t node_count, std::size_t user_state_bytes, Bytes& out) {

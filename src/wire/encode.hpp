@@ -29,8 +29,8 @@ void encode(const PacketMessage& message, Bytes& out);
 // How many bytes encode() appends.
 std::size_t encoded_size(const Alive& message);
 
-// For streams: type byte, header with the length, payload.
-void encode_user_stream(BytesView payload, Bytes& out);
+// For streams: type byte, header with the length, payload. `tail` continues the payload.
+void encode_user_stream(BytesView payload, Bytes& out, BytesView tail = {});
 inline constexpr std::size_t user_stream_header_bytes_max = 32;
 
 // Encodes a push/pull in three steps, so that the caller need not hold all members as messages:

@@ -13,6 +13,7 @@
 #include "messaging/topic_envelope.hpp"
 #include "peer.hpp"
 #include "recorded_seeds.hpp"
+#include "support/batch_frame.hpp"
 #include "support/traffic.hpp"
 #include "tables/codec.hpp"
 #include "wire/big_endian.hpp"

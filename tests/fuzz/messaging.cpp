@@ -31,6 +31,7 @@ void check_node(BytesView frame, const std::optional<Batch>& batch) {
         while (node.deliver_next(now)) {
         }
         node.flush(now, host);
+        node.flush(now, host);  // A confirmation may have waited for an answer.
         node.advance(now);
     };
 

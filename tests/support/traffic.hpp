@@ -4,6 +4,7 @@
 
 #include "messaging/frames.hpp"
 #include "messaging/topic_envelope.hpp"
+#include "support/batch_frame.hpp"
 #include "support/hex.hpp"
 #include "tables/codec.hpp"
 #include "wire/big_endian.hpp"

@@ -94,8 +94,9 @@ struct Session {
     std::size_t received_bytes = 0;  // the part of `held_bytes` that was received
     // The part of `received_bytes` that has already earned the stream a later deadline.
     std::size_t credited_bytes = 0;
-    bool has_spoken = false;    // the peer has sent something
-    bool is_push_pull = false;  // the stream is accepted, and has a slot as a push/pull
+    std::size_t written_bytes = 0;  // the size on the wire of our last message
+    bool has_spoken = false;        // the peer has sent something
+    bool is_push_pull = false;      // the stream is accepted, and has a slot as a push/pull
     // Set for a small push/pull request, which counts against the limit on concurrent push/pulls
     // only once its answer is ready.
     bool awaits_slot = false;

@@ -30,7 +30,8 @@ void StreamHandle::report_kept(BytesView message) {
                          .is_accepted = session_.is_accepted(),
                          .from = session_.peer,
                          .buffer = session_.reader.take_ending_with(message),
-                         .message_bytes = message.size()});
+                         .message_bytes = message.size(),
+                         .written_bytes = session_.written_bytes});
 }
 
 void StreamHandle::renew_deadline() {

@@ -26,7 +26,7 @@ CompressionMethod method_between(const Config& dialer, const Config& receiver, s
     Batches batches(ours, queue);
     batches.on_greeting({}, decode_greeting(host.last_frame).value(), 1ms);
     queue.add(1, {.to = {}, .message = Bytes(bytes)});
-    return batches.next({}).compression;
+    return batches.next({}, true).compression;
 }
 
 TEST_CASE("a connection has LZ4 only if both members read it") {

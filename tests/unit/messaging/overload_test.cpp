@@ -110,7 +110,7 @@ TEST_CASE_METHOD(Bench, "a batch is confirmed only after its handlers, and outli
     now += Inbox::confirm_within;
     CHECK(flush_verdicts() == Bytes{0, 7});
     CHECK(receive_next({{2, {}, {}}}).empty());
-    node.inbox().on_closed(StreamId{1});
+    node.inbox().on_closed(now, StreamId{1});
     take_turn();
     CHECK(host.messages == 2);
 }

@@ -1,0 +1,53 @@
+#include "messaging/compression_choice.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+namespace memberlist::messaging {
+
+namespace {
+
+// Compressed bytes must have crossed the link at 128 Mbit/s before a batch goes without. On slower
+// links, compression always wins, and one trial could take many times as long.
+constexpr double fast_bytes_per_second = 16e6;
+// Compression also spares the network, so going without must be clearly quicker.
+constexpr double clearly = 0.9;
+constexpr unsigned pause_factor = 8;
+constexpr unsigned pause_max = 4'096;
+// After this many uncompressed batches, one is compressed, in case the data or the link have
+// changed.
+constexpr unsigned plain_run_max = 64;
+
+int size_class(std::size_t bytes) { return std::countl_zero(bytes); }
+
+double seconds(Duration time) { return std::chrono::duration<double>(time).count(); }
+
+}  // namespace
+
+bool CompressionChoice::compresses(std::size_t bytes) const {
+    const auto found = courses_.find(size_class(bytes));
+    return found == courses_.end() || found->second.compressed_left > 0 || !found->second.is_link_fast;
+}
+
+void CompressionChoice::on_compressed(std::size_t bytes, std::size_t wire_bytes, Duration took) {
+    Course& course = courses_[size_class(bytes)];
+    course.compressed = {course.compressed[1], seconds(took) / static_cast<double>(bytes)};
+    course.is_link_fast = static_cast<double>(wire_bytes) > seconds(took) * fast_bytes_per_second;
+    if (course.compressed_left > 0) --course.compressed_left;
+}
+
+// A trial fails by its first batch, or later by two slow batches in a row.
+void CompressionChoice::on_plain(std::size_t bytes, std::size_t answer_bytes, Duration took) {
+    Course& course = courses_[size_class(bytes)];
+    const double per_byte = seconds(took) / static_cast<double>(bytes + answer_bytes);
+    const bool is_quicker = per_byte < clearly * std::ranges::min(course.compressed);
+    if (!std::exchange(course.was_quicker, is_quicker) && !is_quicker) {
+        course.compressed_left = course.pause = std::min(course.pause * pause_factor, pause_max);
+        course.plain_run = 0;
+    } else if (++course.plain_run % plain_run_max == 0) {
+        course.compressed_left = course.pause = 1;
+    }
+}
+
+}  // namespace memberlist::messaging
