@@ -178,7 +178,7 @@ void Replicator::on_refused(const Reply& reply) {
 Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas::Origin& origin,
                            bool is_news) {
     if (!partners_.contains(section.writer)) return Outcome::ignored;
-    const Section before = replicas_.position(section.writer);
+    const Section before = is_news ? replicas_.position(section.writer) : Section{};
     const Outcome outcome = replicas_.accept(now, section, origin);
     if (outcome != Outcome::ignored && section.kind != Section::ended) partners_.note_holder(section.writer);
     if (outcome == Outcome::changed || (outcome == Outcome::known && origin.sender == section.writer))
