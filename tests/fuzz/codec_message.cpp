@@ -15,7 +15,7 @@ void check_trees(const tools::Layer& with_content, const tools::Layer& without) 
     FUZZ_CHECK(summary(with_content) == summary(without));
     const auto is_control = [](unsigned char byte) { return (byte < ' ' && byte != '\n') || byte == 0x7f; };
     FUZZ_CHECK(std::ranges::none_of(to_text(with_content) + content_outline(with_content), is_control));
-    FUZZ_CHECK(tools::json_text(to_json(with_content)).find('\n') == std::string::npos);
+    FUZZ_CHECK(to_json(with_content).find('\n') == std::string::npos);
 }
 
 }  // namespace

@@ -96,7 +96,7 @@ ExitCode decode(const DecodeOptions& options) {
         if (has_failed_decryption(tree)) has_failed_to_decrypt = true;
         if (!options.print.json) return print_line(to_text(tree) + summary(tree));
         if (!more_json.empty()) more_json += ',';
-        (first_json.empty() ? first_json : more_json) += json_text(to_json(tree));
+        (first_json.empty() ? first_json : more_json) += to_json(tree);
     };
     if (options.is_stream) {
         split_stream({Carrier::tcp, {}, {}, {}, *bytes, {}}, [&](const Arrival& message) {

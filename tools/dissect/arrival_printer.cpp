@@ -86,16 +86,14 @@ void ArrivalPrinter::add_to_totals(const Arrival& arrival, const Layer& tree) {
 }
 
 void ArrivalPrinter::print_json(const Arrival& arrival, const Layer& tree) const {
-    nlohmann::ordered_json json{{"time", iso_time(arrival.time)},
-                                {"carrier", carrier_name(arrival.carrier)},
-                                {"from", arrival.from.to_string()},
-                                {"to", arrival.to.to_string()},
-                                {"bytes", arrival.bytes.size()},
-                                {"ok", is_whole(tree)},
-                                {"cut", arrival.missing != Missing::nothing}};
-    if (arrival.position == StreamPosition::later) json["continues"] = true;
-    json["tree"] = to_json(tree);
-    print_line(json_text(json));
+    JsonWriter out;
+    out.open('{').key("time").text(iso_time(arrival.time)).key("carrier").text(carrier_name(arrival.carrier));
+    out.key("from").text(arrival.from.to_string()).key("to").text(arrival.to.to_string());
+    out.key("bytes").number(arrival.bytes.size()).key("ok").flag(is_whole(tree));
+    out.key("cut").flag(arrival.missing != Missing::nothing);
+    if (arrival.position == StreamPosition::later) out.key("continues").flag(true);
+    write_json(tree, out.key("tree"));
+    print_line(out.close('}').take());
 }
 
 void ArrivalPrinter::print_text(const Arrival& arrival, const Layer& tree) const {

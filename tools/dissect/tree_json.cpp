@@ -1,5 +1,7 @@
 #include "dissect/tree_json.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include "dissect/tree_text.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
@@ -8,71 +10,92 @@ namespace memberlist::tools {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-struct ValueJson {
-    Json operator()(Nil) const { return nullptr; }
-    Json operator()(const Blob& blob) const { return {{"bytes", blob.size}, {"hex", to_hex(blob.kept)}}; }
-    Json operator()(const IpAddress& ip) const { return value_text(ip); }
-    Json operator()(const ProtocolVersions& v) const {
-        return Json::array(
-            {v.protocol_min, v.protocol_max, v.protocol, v.delegate_min, v.delegate_max, v.delegate});
+struct ValueWriter {
+    void operator()(Nil) const { out.value(nullptr); }
+    void operator()(std::uint64_t number) const { out.number(number); }
+    void operator()(const Blob& blob) const {
+        out.open('{').key("bytes").number(blob.size).key("hex").text(to_hex(blob.kept)).close('}');
+    }
+    void operator()(const IpAddress& ip) const { out.text(value_text(ip)); }
+    void operator()(const ProtocolVersions& v) const {
+        out.open('[');
+        for (const auto version :
+             {v.protocol_min, v.protocol_max, v.protocol, v.delegate_min, v.delegate_max, v.delegate})
+            out.number(version);
+        out.close(']');
     }
     // JSON cannot hold text that is not UTF-8.
-    Json operator()(const std::string& text) const {
-        if (render_text(text, text.size(), TextForm::utf8) == text) return text;
-        return (*this)(Blob(as_bytes(text)));
+    void operator()(const std::string& text) const {
+        if (!is_plain_text(text) && render_text(text, text.size(), TextForm::utf8) != text)
+            return (*this)(Blob(as_bytes(text)));
+        out.text(text);
     }
     template <class Plain>
-    Json operator()(const Plain& plain) const {
-        return plain;
+    void operator()(const Plain& plain) const {
+        out.value(plain);
     }
+
+    JsonWriter& out;
 };
 
-Json problem_json(const Problem& problem) {
-    const auto& code = problem.error.code;
-    return {{"offset", problem.offset},
-            {"code", errc_name(static_cast<Errc>(code.value()))},
-            {"message", problem.error.message()}};
+void write_json(const Problem& problem, JsonWriter& out) {
+    out.open('{').key("offset").number(problem.offset);
+    out.key("code").text(errc_name(static_cast<Errc>(problem.error.code.value())));
+    out.key("message").text(problem.error.message()).close('}');
 }
 
-void add_fields(const std::vector<Field>& fields, Json& json) {
+// Of several fields with one name, the last counts, as it does for a node.
+void write_fields(const std::vector<Field>& fields, JsonWriter& out) {
     if (fields.empty()) return;
-    Json& by_name = json["fields"];
-    for (const Field& field : fields) by_name[field.name] = std::visit(ValueJson{}, field.value);
+    out.key("fields").open('{');
+    for (auto field = fields.begin(); field != fields.end(); ++field) {
+        if (std::ranges::find(field + 1, fields.end(), field->name, &Field::name) == fields.end())
+            std::visit(ValueWriter{out.key(field->name)}, field->value);
+    }
+    out.close('}');
 }
 
-// Returns an object with room reserved for its keys, because an ordered_json object copies all its
-// values, however deep, whenever it grows.
-Json object_of_kind(const std::string& kind) {
-    constexpr std::size_t keys_max = 8;
-    Json json = Json::object();
-    json.get_ref<Json::object_t&>().reserve(keys_max);
-    json["kind"] = kind;
-    return json;
-}
-
-Json content_json(const Content& content) {
-    Json json = object_of_kind(content.kind);
-    if (content.is_guess) json["guess"] = true;
-    add_fields(content.fields, json);
-    for (const Content& inner : content.inner) json["parts"].push_back(content_json(inner));
-    if (content.omitted > 0) json["omitted"] = content.omitted;
-    return json;
+void write_json(const Content& content, JsonWriter& out) {
+    out.open('{').key("kind").text(content.kind);
+    if (content.is_guess) out.key("guess").flag(true);
+    write_fields(content.fields, out);
+    if (!content.inner.empty()) {
+        out.key("parts").open('[');
+        for (const Content& inner : content.inner) write_json(inner, out);
+        out.close(']');
+    }
+    if (content.omitted > 0) out.key("omitted").number(content.omitted);
+    out.close('}');
 }
 
 }  // namespace
 
-nlohmann::ordered_json to_json(const Layer& tree) {
-    Json json = object_of_kind(tree.kind);
-    json["offset"] = tree.place.offset;
-    json["length"] = tree.place.length;
-    add_fields(tree.fields, json);
-    if (!tree.unfolds.empty()) json["unfolds"] = {{"as", tree.unfolds}, {"bytes", tree.unfolded_bytes}};
-    for (const Layer& inner : tree.inner) json["layers"].push_back(to_json(inner));
-    if (tree.problem) json["problem"] = problem_json(*tree.problem);
-    if (tree.content) json["content"] = content_json(*tree.content);
-    return json;
+void write_json(const Layer& tree, JsonWriter& out) {
+    out.open('{').key("kind").text(tree.kind);
+    out.key("offset").number(tree.place.offset).key("length").number(tree.place.length);
+    write_fields(tree.fields, out);
+    if (!tree.unfolds.empty())
+        out.key("unfolds")
+            .open('{')
+            .key("as")
+            .text(tree.unfolds)
+            .key("bytes")
+            .number(tree.unfolded_bytes)
+            .close('}');
+    if (!tree.inner.empty()) {
+        out.key("layers").open('[');
+        for (const Layer& inner : tree.inner) write_json(inner, out);
+        out.close(']');
+    }
+    if (tree.problem) write_json(*tree.problem, out.key("problem"));
+    if (tree.content) write_json(*tree.content, out.key("content"));
+    out.close('}');
+}
+
+std::string to_json(const Layer& tree) {
+    JsonWriter out;
+    write_json(tree, out);
+    return out.take();
 }
 
 }  // namespace memberlist::tools

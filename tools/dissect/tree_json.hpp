@@ -10,12 +10,12 @@
 //            max, current, delegate min, max, current])
 #pragma once
 
-#include <nlohmann/json.hpp>
-
 #include "dissect/layer.hpp"
+#include "text/json_output.hpp"
 
 namespace memberlist::tools {
 
-nlohmann::ordered_json to_json(const Layer& tree);
+void write_json(const Layer& tree, JsonWriter& out);
+std::string to_json(const Layer& tree);
 
 }  // namespace memberlist::tools

@@ -73,6 +73,18 @@ JsonWriter& JsonWriter::text(std::string_view bytes) {
     return close('"');
 }
 
+JsonWriter& JsonWriter::number(std::uint64_t whole) {
+    separate();
+    json_ += std::to_string(whole);
+    return *this;
+}
+
+JsonWriter& JsonWriter::flag(bool is_true) {
+    separate();
+    json_ += is_true ? "true" : "false";
+    return *this;
+}
+
 JsonWriter& JsonWriter::value(const nlohmann::ordered_json& any) {
     separate();
     json_ += any.is_null() ? "null" : json_text(any);

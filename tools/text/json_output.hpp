@@ -1,6 +1,7 @@
 // JSON as the programs print it and send it over HTTP.
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
@@ -21,6 +22,8 @@ public:
     JsonWriter& close(char bracket);
     JsonWriter& key(std::string_view name);
     JsonWriter& text(std::string_view bytes);
+    JsonWriter& number(std::uint64_t whole);
+    JsonWriter& flag(bool is_true);
     JsonWriter& value(const nlohmann::ordered_json& any);
     // Adds the fields of an object, which may be null, to the object that is open.
     JsonWriter& fields(const nlohmann::ordered_json& object);

@@ -154,7 +154,7 @@ TEST_CASE("every prefix of a packet in all layers has a tree and a reason", "[to
             CHECK_FALSE(problem->error.message().empty());
             CHECK(to_text(tree).find("BROKEN: ") != std::string::npos);
             CHECK(summary(tree).find("BROKEN at ") != std::string::npos);
-            CHECK(json_text(to_json(tree)).find("\"problem\"") != std::string::npos);
+            CHECK(to_json(tree).find("\"problem\"") != std::string::npos);
         }
         CHECK(is_whole(packet_tree(*packet, with_keys({golden_key()}))));
     }

@@ -40,7 +40,7 @@ TEST_CASE("every prefix of a stream has a tree and a reason, and is not complete
             REQUIRE(problem != nullptr);
             CHECK(problem->offset <= length);
             CHECK_FALSE(to_text(tree).empty());
-            CHECK(json_text(to_json(tree)).find("\"problem\"") != std::string::npos);
+            CHECK(to_json(tree).find("\"problem\"") != std::string::npos);
             CHECK_FALSE(extent.measure(BytesView(*stream).first(length)).value().has_value());
         }
         CHECK(is_whole(reader.stream(*stream)));
