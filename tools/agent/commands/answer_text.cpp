@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <limits>
 #include <tuple>
 
@@ -73,9 +75,16 @@ std::string cell_of(const Json& row, const std::string& column) {
     return shown(value, limit, column == "note" ? TextForm::sentence : TextForm::field);
 }
 
-void add_table(Json& rows, std::vector<std::string>& lines) {
-    if (rows.empty()) return;
-    for (Json& row : rows) row = with_exact_bytes(std::move(row));
+// Returns `object` with exact bytes. Few objects need a change, so only those are copied to `copies`.
+const Json& exact_of(const Json& object, std::deque<Json>& copies) {
+    return has_encoded_fields(object) ? copies.emplace_back(with_exact_bytes(object)) : object;
+}
+
+void add_table(const Json& table, std::vector<std::string>& lines) {
+    if (table.empty()) return;
+    std::deque<Json> copies;
+    std::vector<std::reference_wrapper<const Json>> rows;
+    for (const Json& row : table) rows.emplace_back(exact_of(row, copies));
     Json columns = Json::object();  // some rows have more fields than others
     for (const Json& row : rows) {
         for (auto field = row.begin(); field != row.end(); ++field) columns[field.key()] = nullptr;
@@ -128,8 +137,8 @@ Result<Json> parse_answer(std::string_view text) {
 
 std::vector<std::string> answer_lines(const Json& answer) {
     std::vector<std::string> lines;
-    Json exact = with_exact_bytes(answer);
-    for (const auto& [field, value] : exact.items()) {
+    std::deque<Json> copies;
+    for (const auto& [field, value] : exact_of(answer, copies).items()) {
         const std::string name = render_text(field, cell_bytes_max, TextForm::printable);
         if (is_table(value)) {
             if (!lines.empty() && !value.empty()) lines.push_back(name + ":");

@@ -1,5 +1,6 @@
 #include "agent/commands/exact_answer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -45,6 +46,14 @@ std::optional<std::string> decoded_field(const Json& object, const std::string& 
             return std::string(as_text(*bytes));
     }
     return std::nullopt;
+}
+
+bool has_encoded_fields(const Json& object) {
+    const auto is_encoded = [](const auto& field) {
+        return std::ranges::any_of(
+            field_encodings, [&](const FieldEncoding& any) { return field.first.ends_with(any.suffix); });
+    };
+    return object.is_object() && std::ranges::any_of(object.get_ref<const Json::object_t&>(), is_encoded);
 }
 
 Json with_exact_bytes(Json object) {

@@ -16,5 +16,7 @@ std::optional<std::string> decoded_field(const Json& object, const std::string& 
 // Returns `object` with the exact bytes in each field that has an encoding beside it. Those
 // encodings stay, except for `tags_hex`, which is of no use to people.
 Json with_exact_bytes(Json object);
+// False if with_exact_bytes() would change nothing.
+bool has_encoded_fields(const Json& object);
 
 }  // namespace memberlist::agent
