@@ -4,6 +4,8 @@
 #include <bit>
 #include <utility>
 
+#include "base/seconds.hpp"
+
 namespace memberlist::messaging {
 
 namespace {
@@ -21,8 +23,6 @@ constexpr unsigned plain_run_max = 64;
 
 int size_class(std::size_t bytes) { return std::countl_zero(bytes); }
 
-double seconds(Duration time) { return std::chrono::duration<double>(time).count(); }
-
 }  // namespace
 
 bool CompressionChoice::compresses(std::size_t bytes) const {
@@ -32,15 +32,15 @@ bool CompressionChoice::compresses(std::size_t bytes) const {
 
 void CompressionChoice::on_compressed(std::size_t bytes, std::size_t wire_bytes, Duration took) {
     Course& course = courses_[size_class(bytes)];
-    course.compressed = {course.compressed[1], seconds(took) / static_cast<double>(bytes)};
-    course.is_link_fast = static_cast<double>(wire_bytes) > seconds(took) * fast_bytes_per_second;
+    course.compressed = {course.compressed[1], to_seconds(took) / static_cast<double>(bytes)};
+    course.is_link_fast = static_cast<double>(wire_bytes) > to_seconds(took) * fast_bytes_per_second;
     if (course.compressed_left > 0) --course.compressed_left;
 }
 
 // A trial fails by its first batch, or later by two slow batches in a row.
 void CompressionChoice::on_plain(std::size_t bytes, std::size_t answer_bytes, Duration took) {
     Course& course = courses_[size_class(bytes)];
-    const double per_byte = seconds(took) / static_cast<double>(bytes + answer_bytes);
+    const double per_byte = to_seconds(took) / static_cast<double>(bytes + answer_bytes);
     const bool is_quicker = per_byte < clearly * std::ranges::min(course.compressed);
     if (!std::exchange(course.was_quicker, is_quicker) && !is_quicker) {
         course.compressed_left = course.pause = std::min(course.pause * pause_factor, pause_max);

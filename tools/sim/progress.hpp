@@ -7,11 +7,9 @@
 #include <iosfwd>
 #include <string>
 
-namespace memberlist::sim {
+#include "base/seconds.hpp"
 
-inline double to_seconds(std::chrono::nanoseconds time) {
-    return std::chrono::duration<double>(time).count();
-}
+namespace memberlist::sim {
 
 class Progress {
 public:

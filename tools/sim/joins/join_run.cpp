@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "base/plain_text.hpp"
+#include "base/seconds.hpp"
 #include "sim/chaos/convergence_bound.hpp"
 #include "sim/cluster/agreement.hpp"
 #include "sim/joins/join_site.hpp"

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/seconds.hpp"
+
 namespace memberlist::sim {
 
 namespace {

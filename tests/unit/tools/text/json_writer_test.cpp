@@ -9,7 +9,7 @@ namespace {
 
 TEST_CASE("JSON that is written piece by piece is that of its tree, for every byte", "[tools]") {
     using Tree = nlohmann::ordered_json;
-    std::vector<std::string> texts{"", "Zürich", "\xe2\x80\xae", "\xc2\x9b", "a:", "[", "{"};
+    std::vector<std::string> texts{"", "Zürich", "\xe2\x80\xa8", "\xc2\x9b", "a:", "[", "{"};
     for (int byte = 0; byte < 256; ++byte) texts.push_back(std::string("a") + static_cast<char>(byte));
     for (const std::string& text : texts) {
         JsonWriter out;
