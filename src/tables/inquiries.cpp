@@ -11,6 +11,11 @@ void Inquiries::on_asked(TimePoint now, const std::string& member) {
     if (partners_.is_in_doubt(member)) inquiries_.try_emplace(member, Waiting{now + first_wait()});
 }
 
+void Inquiries::on_compare_over(const std::string& member) {
+    const auto found = inquiries_.find(member);
+    if (found != inquiries_.end() && std::holds_alternative<Waiting>(found->second)) inquiries_.erase(found);
+}
+
 void Inquiries::send_due(TimePoint now) {
     for (auto next = inquiries_.begin(); next != inquiries_.end();) {
         const auto entry = next++;
@@ -20,11 +25,11 @@ void Inquiries::send_due(TimePoint now) {
             continue;
         }
         const auto* const waiting = std::get_if<Waiting>(&entry->second);
-        if (waiting == nullptr) continue;
-        if (!partners_.is_in_doubt(entry->first)) {
-            inquiries_.erase(entry);
-        } else if (now >= waiting->until) {
+        if (waiting == nullptr || now < waiting->until) continue;
+        if (partners_.is_in_doubt(entry->first)) {
             entry->second = begin(now, entry->first);
+        } else {
+            inquiries_.erase(entry);
         }
     }
 }

@@ -35,6 +35,8 @@ public:
     // Call it when we have asked the member for its versions. Begins an inquiry if
     // Partners::is_in_doubt() holds for the member, and it has no inquiry yet.
     void on_asked(TimePoint now, const std::string& member);
+    // Call it when our request for the member's versions has ended.
+    void on_compare_over(const std::string& member);
     void forget(const std::string& member) { inquiries_.erase(member); }
     void on_ping_over(TimePoint now, const std::string& member, LogicalTime ping, Presence presence);
     void on_question_over(TimePoint now, const std::string& member, LogicalTime question, bool has_timed_out);

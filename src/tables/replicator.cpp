@@ -95,6 +95,7 @@ void Replicator::on_reply(TimePoint now, const std::string& sender, LogicalTime 
 void Replicator::on_compare_over(TimePoint now, const Reply& reply) {
     using Answer = Partners::Answer;
     const Partners::Compare compare{reply.sender, reply.request};
+    inquiries_.on_compare_over(reply.sender);
     if (!reply.answer) {
         if (reply.is_refusal()) on_refused(reply);
         return partners_.on_compared(now, compare, Answer::none);
@@ -177,10 +178,12 @@ void Replicator::on_refused(const Reply& reply) {
 
 Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas::Origin& origin,
                            bool is_news) {
-    if (!partners_.contains(section.writer)) return Outcome::ignored;
+    const Evidence* const writer = partners_.evidence_of(section.writer);
+    if (writer == nullptr) return Outcome::ignored;
     const Section before = is_news ? replicas_.position(section.writer) : Section{};
     const Outcome outcome = replicas_.accept(now, section, origin);
-    if (outcome != Outcome::ignored && section.kind != Section::ended) partners_.note_holder(section.writer);
+    if (outcome != Outcome::ignored && section.kind != Section::ended && !writer->is<Holder>())
+        partners_.note_holder(section.writer);
     if (outcome == Outcome::changed || (outcome == Outcome::known && origin.sender == section.writer))
         pulls_.forget_failures(section.writer);
     if (outcome == Outcome::changed && is_news)
