@@ -1,5 +1,6 @@
 #include "debug/pcap_command.hpp"
 
+#include <filesystem>
 #include <set>
 
 #include "cli/security_options.hpp"
@@ -81,12 +82,19 @@ ExitCode decode_capture(const PcapOptions& options) {
         print_problems(files);
         return ExitCode::usage;
     }
-    ArrivalPrinter printer(options.tree, options.print);
+    // A pipe may carry a live capture, whose lines must appear at once.
+    PrintOptions print = options.print;
+    print.may_wait = !print.is_terminal && std::ranges::all_of(options.files, [](const std::string& path) {
+        std::error_code ignored;
+        return path != "-" && std::filesystem::is_regular_file(path, ignored);
+    });
+    ArrivalPrinter printer(options.tree, print);
     PairTotals totals;
     CaptureTraffic traffic(options.port, [&](const Arrival& arrival) {
         options.print.pairs ? totals.add(arrival, printer.read(arrival)) : printer.print(arrival);
     });
     read_frames(files, traffic);
+    printer.flush();
     if (options.print.pairs) print_pairs(totals, options.print.json);
     print_totals(printer, traffic);
     if (printer.has_failed_to_decrypt() && has_hexadecimal_key(options.tree.keys))

@@ -49,13 +49,32 @@ void mark_as_cut(const Arrival& arrival, Layer& tree) {
                            Error(Errc::truncated, reason_for(arrival.missing)), true};
 }
 
+std::string json_line(const Arrival& arrival, const Layer& tree) {
+    JsonWriter out;
+    out.open('{').key("time").text(iso_time(arrival.time)).key("carrier").text(carrier_name(arrival.carrier));
+    out.key("from").text(arrival.from.to_string()).key("to").text(arrival.to.to_string());
+    out.key("bytes").number(arrival.bytes.size()).key("ok").flag(is_whole(tree));
+    out.key("cut").flag(arrival.missing != Missing::nothing);
+    if (arrival.position == StreamPosition::later) out.key("continues").flag(true);
+    write_json(tree, out.key("tree"));
+    return out.close('}').take();
+}
+
 }  // namespace
 
 bool output_is_terminal() { return isatty(STDOUT_FILENO) != 0; }
 
 void ArrivalPrinter::print(const Arrival& arrival) {
     const Layer tree = read(arrival);
-    options_.json ? print_json(arrival, tree) : print_text(arrival, tree);
+    if (!waiting_lines_.empty()) waiting_lines_ += '\n';
+    waiting_lines_ += options_.json ? json_line(arrival, tree) : text_line(arrival, tree);
+    constexpr std::size_t waiting_bytes_max = 32 << 10;
+    if (!options_.may_wait || waiting_lines_.size() >= waiting_bytes_max) flush();
+}
+
+void ArrivalPrinter::flush() {
+    if (!waiting_lines_.empty()) print_line(waiting_lines_);
+    waiting_lines_.clear();
 }
 
 Layer ArrivalPrinter::read(const Arrival& arrival) {
@@ -85,18 +104,7 @@ void ArrivalPrinter::add_to_totals(const Arrival& arrival, const Layer& tree) {
     ++(arrival.missing == Missing::nothing ? broken_ : cut_);
 }
 
-void ArrivalPrinter::print_json(const Arrival& arrival, const Layer& tree) const {
-    JsonWriter out;
-    out.open('{').key("time").text(iso_time(arrival.time)).key("carrier").text(carrier_name(arrival.carrier));
-    out.key("from").text(arrival.from.to_string()).key("to").text(arrival.to.to_string());
-    out.key("bytes").number(arrival.bytes.size()).key("ok").flag(is_whole(tree));
-    out.key("cut").flag(arrival.missing != Missing::nothing);
-    if (arrival.position == StreamPosition::later) out.key("continues").flag(true);
-    write_json(tree, out.key("tree"));
-    print_line(out.close('}').take());
-}
-
-void ArrivalPrinter::print_text(const Arrival& arrival, const Layer& tree) const {
+std::string ArrivalPrinter::text_line(const Arrival& arrival, const Layer& tree) const {
     const std::string clock = iso_time(arrival.time).substr(11, 12);
     std::string line = clock + " " + carrier_name(arrival.carrier) + " " + arrival.from.to_string() + " > " +
                        arrival.to.to_string() + " " + std::to_string(arrival.bytes.size()) +
@@ -106,7 +114,7 @@ void ArrivalPrinter::print_text(const Arrival& arrival, const Layer& tree) const
     } else if (options_.is_terminal) {
         line += content_outline(tree);
     }
-    print_line(line);
+    return line;
 }
 
 void ArrivalPrinter::print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more,

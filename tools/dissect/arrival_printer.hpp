@@ -1,5 +1,5 @@
-// ArrivalPrinter decodes received datagrams and stream messages, prints each one to standard output
-// at once, and counts them.
+// ArrivalPrinter decodes received datagrams and stream messages, prints each one to standard output,
+// and counts them.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,8 @@ struct PrintOptions {
     bool json = false;
     bool verbose = false;  ///< In text output: print the tree below the line.
     bool is_terminal = output_is_terminal();
-    bool pairs = false;  ///< Totals for each pair of members take the place of the packets.
+    bool pairs = false;     ///< Totals for each pair of members take the place of the packets.
+    bool may_wait = false;  ///< Lines may wait for further ones, until flush().
 
     // How deeply to decode. Plain text in a pipe is read by programs, so it leaves out the decoded
     // content of messages.
@@ -35,6 +36,7 @@ public:
         : reader_(std::move(tree), options.depth()), options_(options) {}
 
     void print(const Arrival& arrival);
+    void flush();
     // Decodes and counts an arrival without printing it.
     Layer read(const Arrival& arrival);
 
@@ -53,11 +55,11 @@ public:
 
 private:
     void add_to_totals(const Arrival& arrival, const Layer& tree);
-    void print_json(const Arrival& arrival, const Layer& tree) const;
-    void print_text(const Arrival& arrival, const Layer& tree) const;
+    std::string text_line(const Arrival& arrival, const Layer& tree) const;
 
     TreeReader reader_;
     PrintOptions options_;
+    std::string waiting_lines_;
     std::uint64_t packets_ = 0;
     std::uint64_t packet_bytes_ = 0;
     std::uint64_t streams_ = 0;
