@@ -114,7 +114,8 @@ void add_own_command(CLI::App& app, const Command& command, Typed& typed) {
     add_agent_address(app, group, typed.agent);
     for (const char* const name : {"--control", "--http"}) {
         app.get_option(name)->each([outer = app.get_parent(), name](const std::string&) {
-            if (outer->count(name) > 0) throw CLI::ValidationError("is given twice");
+            const CLI::Option* const before = outer->get_option_no_throw(name);
+            if (before != nullptr && before->count() > 0) throw CLI::ValidationError("is given twice");
         });
     }
     const bool has_json = command.run_in_client == nullptr;

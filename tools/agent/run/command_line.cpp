@@ -1,7 +1,9 @@
 #include "agent/run/command_line.hpp"
 #include <signal.h>
+#include <algorithm>
 #include "agent/client/manual.hpp"
 #include "agent/client/subcommands.hpp"
+#include "agent/commands/command_table.hpp"
 #include "agent/options/option_parser.hpp"
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
@@ -18,7 +20,11 @@ std::variant<Options, ExitCode> follow_command_line(const std::vector<std::strin
     tools::Parser app("", "memberlist-agent");
     const auto run_command = add_subcommands(app);
     tools::set_manual(app, agent_manual());
-    const OptionsReader read = add_agent_options(app);
+    // Adding the agent's options would take a fifth of a command's time. They can only stand before
+    // a command, or after "--".
+    const bool is_only_command =
+        typed.size() > 1 && find_command(typed[1]) != nullptr && std::ranges::count(typed, "--") == 0;
+    const OptionsReader read = is_only_command ? OptionsReader() : add_agent_options(app);
     const std::vector<std::string> words = translate_serf_arguments(app, typed);
     std::vector<const char*> argv;
     argv.reserve(words.size());
