@@ -12,6 +12,7 @@ import traceback
 
 import calls
 import clusters
+import costs
 import detection
 import guest
 import kernel
@@ -44,6 +45,7 @@ ROWS = {
     "guest": guest.measure_guest,
     "lookups": lookups.measure_lookups,
     "membership": membership.measure_membership,
+    "costs": costs.measure_costs,
     "start": single.measure_start,
     "streams": streams.measure_streams,
     "tables": tables.measure_tables,

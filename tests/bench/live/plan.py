@@ -41,6 +41,10 @@ class Plan:
     guest_members: int = 5_000
     guest_seconds: int = 150  # Go collects its garbage at least every 120
     settle_seconds: float = 1  # that still count after a join, or after failures
+    opening_members: tuple = (160, 32)  # of a large and a small cluster that opens a table
+    watched_entries: tuple = (100_000, 1_000)  # of a large and a small table
+    listed_members: int = 10_000
+    captured_frames: int = 60_000
 
 
 # Only shows that everything works. In so small a cluster, gossip reaches all nodes at once.
@@ -49,7 +53,7 @@ QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=
              table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5, tables=(3, 100, 1, 1), push_pull_seconds=0.3,
              detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1, lost_hosts=(3, 4, 1),
              steady_writes=(3, 1), payloads=(1, 0.002), service_calls=9, guest_members=50, guest_seconds=2,
-             settle_seconds=0.1)
+             settle_seconds=0.1, opening_members=(4, 2), watched_entries=(100, 10), listed_members=50, captured_frames=100)
 
 
 @dataclasses.dataclass(frozen=True)

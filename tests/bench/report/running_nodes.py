@@ -287,6 +287,26 @@ TABLES_LINES = (
     ("each node writes ten times a second: until a change has reached all nodes", "tables/change at 10"),
     ("each node writes ten times a second: bytes per node and second", "tables/bytes at 10"),
 )
+COSTS = """\
+
+## Large inputs
+
+`scripts/bench --live --only costs` measures CPU time, as medians of turns and of their ratios.
+
+{table}
+
+The table opens in `testing::Network`, where each member sets one entry. The listed members have ten tags and never answer. Captures have
+60,000 frames. Among 5,000 members, `owner()` with a filter that accepts three makes {allocations} allocations on average.
+"""
+# For each work: what it is, and its baseline.
+COSTS_LINES = {
+    "opening": ("160 members open a table at once, per delivered entry", "32 members"),
+    "watch": ("an agent begins to watch one of 100,000 keys", "1,000 keys"),
+    "route": ("an agent answers `GET /v1/members` with 10,000 members", "`serf agent`, over its RPC"),
+    "command": ("the command `members` prints them", "`serf members`"),
+    "dials": ("the codec reads unanswered dials", "`tcpdump -nr`"),
+    "gossip": ("the codec decodes plain gossip with `--json`", "`tcpdump -nr`, which decodes only headers"),
+}
 # For each row: its text, its lines, and the column by which the others are divided.
 COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "lost": (LOST, LOST_LINES, "Go"),
                "streams": (STREAMS, STREAMS_LINES, "Go"),
@@ -297,7 +317,7 @@ COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "lost": (LOST, L
 SUBJECTS = {"messages": "floods of messages", "start": "the time to start", "steps": "the longest step", "rest": "idle nodes",
             "table": "private memory", "many": "2,000 nodes", "detection": "detection time", "lost": "lost hosts",
             "payloads": "requests and members", "payloads-tables": "reading and writing a table", "guest": "a guest among Serf members",
-            "lookups": "finding members", "membership": "loops, joins and failures",
+            "lookups": "finding members", "membership": "loops, joins and failures", "costs": "large inputs",
             "requests": "rates of requests", "tables": "tables beside chitchat", "changes": "joins and leaves", "sizes": "idle nodes"}
 
 
@@ -368,6 +388,14 @@ def lookups_section(ours: dict, peer: dict) -> str:
                           seconds=watches["memory"]["count"])
 
 
+def costs_section(costs: dict) -> str:
+    lines = ["| Work | Baseline | Time | Baseline's time | Ratio |", "|---|---|---:|---:|---:|"]
+    for work, labels in COSTS_LINES.items():
+        cells = [*labels, shown(costs, f"{work}/ours"), shown(costs, f"{work}/baseline"), ratio_to_peer(costs, work)]
+        lines.append(f"| {' | '.join(cells)} |")
+    return COSTS.format(table="\n".join(lines), allocations=shown(costs, "owner/allocations"))
+
+
 def payloads_by_column(results: dict) -> dict[str, dict]:
     """Joins the rows that share a table."""
     columns: dict[str, dict] = {}
@@ -419,6 +447,8 @@ def reference(results: dict) -> str:
     for row, (template, lines, baseline) in COMPARISONS.items():
         if row in results:
             text += template.format(table=table(columns | ratios(columns, row, baseline), lines))
+    if "costs" in results:
+        text += costs_section(columns["C++"]["costs"])
     return text
 
 
