@@ -1,5 +1,5 @@
-// EnclosedAnswers: lets an answer travel in the confirmation of its request, which saves a batch and
-// its confirmation in the other direction.
+// EnclosedAnswers: lets an answer travel in the confirmation of its request, which saves a batch
+// and its confirmation in the other direction.
 //
 // No frame confirms such an answer. It is kept until the caller's next batch on that connection
 // shows that it has arrived. If the connection ends first, or the caller turns to another, the

@@ -1,5 +1,5 @@
-// ArrivalPrinter decodes received datagrams and stream messages, prints each one to standard output,
-// and counts them.
+// ArrivalPrinter decodes received datagrams and stream messages, prints each one to standard
+// output, and counts them.
 #pragma once
 
 #include <cstdint>

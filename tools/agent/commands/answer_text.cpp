@@ -75,7 +75,8 @@ std::string cell_of(const Json& row, const std::string& column) {
     return shown(value, limit, column == "note" ? TextForm::sentence : TextForm::field);
 }
 
-// Returns `object` with exact bytes. Few objects need a change, so only those are copied to `copies`.
+// Returns `object` with exact bytes. Few objects need a change, so only those are copied to
+// `copies`.
 const Json& exact_of(const Json& object, std::deque<Json>& copies) {
     return has_encoded_fields(object) ? copies.emplace_back(with_exact_bytes(object)) : object;
 }
