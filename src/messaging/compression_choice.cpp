@@ -25,6 +25,10 @@ int size_class(std::size_t bytes) { return std::countl_zero(bytes); }
 
 }  // namespace
 
+bool is_swift(std::size_t bytes, Duration took) {
+    return took < std::chrono::nanoseconds(7) * static_cast<Duration::rep>(bytes);
+}
+
 bool CompressionChoice::compresses(std::size_t bytes) const {
     const auto found = courses_.find(size_class(bytes));
     return found == courses_.end() || found->second.compressed_left > 0 || !found->second.is_link_fast;
@@ -37,11 +41,13 @@ void CompressionChoice::on_compressed(std::size_t bytes, std::size_t wire_bytes,
     if (course.compressed_left > 0) --course.compressed_left;
 }
 
-// A trial fails by its first batch, or later by two slow batches in a row.
+// A trial fails by its first batch, or later by two slow batches in a row. On a link that is not
+// swift, it fails even if this data does not shrink, because the next may shrink to nothing.
 void CompressionChoice::on_plain(std::size_t bytes, std::size_t answer_bytes, Duration took) {
     Course& course = courses_[size_class(bytes)];
     const double per_byte = to_seconds(took) / static_cast<double>(bytes + answer_bytes);
-    const bool is_quicker = per_byte < clearly * std::ranges::min(course.compressed);
+    const bool is_quicker =
+        is_swift(bytes + answer_bytes, took) && per_byte < clearly * std::ranges::min(course.compressed);
     if (!std::exchange(course.was_quicker, is_quicker) && !is_quicker) {
         course.compressed_left = course.pause = std::min(course.pause * pause_factor, pause_max);
         course.plain_run = 0;

@@ -16,6 +16,9 @@
 
 namespace memberlist::messaging {
 
+// Whether bytes have crossed a link faster than one of 1 Gbit/s allows.
+bool is_swift(std::size_t bytes, Duration took);
+
 class CompressionChoice {
 public:
     // Whether to compress a batch with this many bytes of messages.

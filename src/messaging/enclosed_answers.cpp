@@ -21,7 +21,7 @@ std::optional<EnclosedAnswers::Invitation> EnclosedAnswers::invitation_of(const 
     return Invitation{std::string(request->sender), request->part.call, bytes_max, batch.channel, from};
 }
 
-bool EnclosedAnswers::take(TimePoint now, StreamId connection, const Invitation& invitation) {
+bool EnclosedAnswers::take(StreamId connection, const Invitation& invitation) {
     MEMBERLIST_ASSERT(!kept_.contains(connection));
     MessageQueue* const queue = outbox_.queue_with_one_message(invitation.caller);
     if (queue == nullptr || is_draining_ || context_.host.has_left()) return false;
@@ -35,7 +35,7 @@ bool EnclosedAnswers::take(TimePoint now, StreamId connection, const Invitation&
     Quota::Share share = quota_.take({}, answer.message.size());
     if (!share) return false;
     Kept& kept = kept_[connection];
-    kept = {invitation.channel, now, queue->take(message_id)};
+    kept = {invitation.channel, queue->take(message_id)};
     kept.answer.share = std::move(share);
     context_.counters.count<&Stats::user_messages_sent>();
     return true;
@@ -46,9 +46,15 @@ BytesView EnclosedAnswers::answer_for(StreamId connection) const {
     return found == kept_.end() ? BytesView() : found->second.answer.message;
 }
 
-// The caller has given up its earlier connection, whose end may never reach us.
+// The caller has given up its earlier connection, whose end may never reach us. What has cut that
+// connection has probably cut ours to the caller, too.
 void EnclosedAnswers::on_first_batch(TimePoint now, std::uint64_t channel) {
-    send_again_if(now, [&](const Kept& kept) { return kept.channel == channel; });
+    for (auto next = kept_.begin(); next != kept_.end();) {
+        const auto kept = next++;
+        if (kept->second.channel != channel) continue;
+        outbox_.hang_up_if_idle(now, kept->second.answer.to.name);
+        send_again(now, kept);
+    }
 }
 
 void EnclosedAnswers::on_next_batch(StreamId connection) {
@@ -59,18 +65,9 @@ void EnclosedAnswers::on_closed(TimePoint now, StreamId connection) {
     if (const auto found = kept_.find(connection); found != kept_.end()) send_again(now, found);
 }
 
-// A caller that lacks an older answer would have dialed again by now. Waiting for those callers too
-// would let each that has crashed meanwhile hold up the leave.
 void EnclosedAnswers::begin_drain(TimePoint now) {
     is_draining_ = true;
-    const TimePoint since = now - 2 * Link::usual_silence(context_.probe_timeout);
-    send_again_if(now, [&](const Kept& kept) { return kept.sent >= since; });
-}
-
-void EnclosedAnswers::send_again_if(TimePoint now, FunctionRef<bool(const Kept&)> is_chosen) {
-    for (auto next = kept_.begin(); next != kept_.end();) {
-        if (const auto kept = next++; is_chosen(kept->second)) send_again(now, kept);
-    }
+    while (!kept_.empty()) send_again(now, kept_.begin());
 }
 
 // The first copy has most likely arrived, so a failure of the second is not reported. A member at

@@ -27,7 +27,7 @@ public:
     std::optional<Invitation> invitation_of(const Batch& batch, const IpAddress& from) const;
     // Takes the invited answer out of the outbox. Returns false if it is not there, or must not be
     // enclosed.
-    bool take(TimePoint now, StreamId connection, const Invitation& invitation);
+    bool take(StreamId connection, const Invitation& invitation);
     // What to enclose in the next confirmation on this connection. Empty if nothing.
     BytesView answer_for(StreamId connection) const;
 
@@ -42,12 +42,10 @@ public:
 private:
     struct Kept {
         std::uint64_t channel = 0;
-        TimePoint sent;
         Outgoing answer;
     };
     using ByConnection = std::map<StreamId, Kept>;
 
-    void send_again_if(TimePoint now, FunctionRef<bool(const Kept&)> is_chosen);
     void send_again(TimePoint now, ByConnection::iterator kept);
 
     Context& context_;

@@ -43,13 +43,11 @@ bool Link::is_slow_dial(TimePoint now) const {
     return (state_ == State::dialing || state_ == State::connected) && now >= since_ + probe_timeout_;
 }
 
-Duration Link::usual_silence(Duration probe_timeout) { return std::max(shortest_silence, 4 * probe_timeout); }
-
 // How long we wait for a greeting or a confirmation. Batches are sized to take a fraction of this
 // time, so even a large message does not exceed it. It doubles with each failure, in case the link
 // or the member is merely that slow.
 Duration Link::silence_time() const {
-    return (usual_silence(probe_timeout_) + transfer_time_) * (1 << failures_);
+    return (std::max(shortest_silence, 4 * probe_timeout_) + transfer_time_) * (1 << failures_);
 }
 
 Reach Link::reach(TimePoint now) const {

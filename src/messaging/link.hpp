@@ -48,9 +48,6 @@ public:
     // `member` outlives this object.
     Link(Capabilities& member, Duration probe_timeout) : member_(member), probe_timeout_(probe_timeout) {}
 
-    // How long a frame may usually be overdue before the connection is given up.
-    static Duration usual_silence(Duration probe_timeout);
-
     State state() const { return state_; }
     bool is_open() const {
         return state_ == State::greeted || state_ == State::sending || state_ == State::idle;

@@ -196,7 +196,7 @@ void Messaging::report(const Outcome& outcome) {
 
 // The outbox goes first, so that replies, for which callers wait, precede confirmations.
 void Messaging::flush(TimePoint now, Wire& wire) {
-    inbox_.collect_answers(now);
+    inbox_.collect_answers();
     outbox_.flush(now, wire);
     inbox_.flush(now, wire);
 }

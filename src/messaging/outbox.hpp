@@ -40,6 +40,8 @@ public:
     // overtake no other by going out at once. Otherwise null.
     MessageQueue* queue_with_one_message(std::string_view member);
 
+    void hang_up_if_idle(TimePoint now, std::string_view member);
+
     // Each of these calls the function of the same name on the Peer concerned.
     void check_for_restart(TimePoint now, const Node& member);
     void on_renewed(std::string_view member);

@@ -76,6 +76,7 @@ private:
     void on_process_known(const Capabilities& before);
     void on_setback(TimePoint now, Link::RetryDecision decision, const Error& why);
     void give_up(TimePoint now, const Error& why);
+    bool may_invite_answer(TimePoint now) const;
     bool open_stream(TimePoint now, Wire& wire, Link::Step step);
     void limit_slow_dial(TimePoint now);
     void assert_invariants() const;
@@ -101,6 +102,8 @@ private:
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
     // Until then, small messages take the connection. Set by a burst or a lost request.
     TimePoint congested_until_ = TimePoint::min();
+    // Until then, more messages are expected for the connection than one request at a time.
+    TimePoint shared_until_ = TimePoint::min();
     MessageId last_bulk_ = 0;
 };
 

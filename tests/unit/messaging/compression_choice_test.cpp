@@ -37,8 +37,9 @@ TEST_CASE_METHOD(Way, "a slow link never goes without compression, however well 
     CHECK(send(100) == std::string(100, 'c'));
 }
 
-TEST_CASE_METHOD(Way, "a link on which compression wins tries to go without less and less often") {
+TEST_CASE_METHOD(Way, "a link of 1 Gbit/s tries to go without compression less and less often") {
     megabits = 1'000;
+    kept_percent = GENERATE(40U, 100U);
     CHECK(send(77) == "ccp" + std::string(8, 'c') + 'p' + std::string(64, 'c') + 'p');
     CHECK(std::ranges::count(send(10'000), 'p') == 3);
 }
@@ -59,11 +60,11 @@ TEST_CASE_METHOD(Way, "compression returns after two slow batches, but not after
 }
 
 TEST_CASE_METHOD(Way, "one compressed batch that was held up does not make going without look better") {
-    megabits = 1'000;
+    megabits = 2'000;
     send(1);
     megabits = 200;
     send(1);
-    megabits = 1'000;
+    megabits = 2'000;
     CHECK(send(3) == "pcc");
 }
 

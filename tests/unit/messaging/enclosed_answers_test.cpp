@@ -98,7 +98,10 @@ TEST_CASE_METHOD(Asked, "an enclosed answer is sent again if it may have been lo
     REQUIRE(encloses());
     SECTION("the connection breaks") { node.inbox().on_closed(now, connection); }
     SECTION("the caller dials again") { dial(), ask(); }
-    SECTION("the node begins to leave") { node.begin_drain(now, now + 5s, now + 5s); }
+    SECTION("the node begins to leave, however much later") {
+        now += 25s;
+        node.begin_drain(now, now + 5s, now + 5s);
+    }
     take_turn();
     greet();
     CHECK(to_bytes(batch().tail()) == envelope_of("a", {CallPart::reply, 2}));
@@ -116,13 +119,18 @@ TEST_CASE_METHOD(Asked, "an enclosed answer is not sent again if nobody can be w
     CHECK_FALSE(has_queued());
 }
 
-TEST_CASE_METHOD(Asked, "an old enclosed answer does not hold up a leave") {
+TEST_CASE_METHOD(Asked, "the answer for a caller that has dialed again does not take our old connection") {
+    send(message);
+    greet();
+    confirm(StatusCode::accepted);
     ask();
     reply();
     REQUIRE(encloses());
-    now += 5s;
-    node.begin_drain(now, now + 5s, now + 5s);
-    CHECK(node.is_drained(now));
+    dial();
+    ask();
+    CHECK(host.closed == 1);
+    greet();
+    CHECK(to_bytes(batch().tail()) == envelope_of("a", {CallPart::reply, 2}));
 }
 
 TEST_CASE_METHOD(Asked, "the failure of an enclosed answer's second copy is not counted") {
@@ -172,6 +180,27 @@ TEST_CASE_METHOD(Asking, "a request that is not alone invites no answer") {
     CHECK(invited() == small_answer_bytes);
     confirm_with({});
     ask();
+    CHECK(invited() == 0);
+}
+
+TEST_CASE_METHOD(Asking, "a request invites no answer while its connection has other traffic") {
+    node.send(now, to_b(Kind::answer, message));
+    greet();
+    confirm(StatusCode::accepted);
+    ask();
+    CHECK(invited() == 0);
+    confirm(StatusCode::no_handler);
+    now += 1s;
+    ask();
+    CHECK(invited() == small_answer_bytes);
+}
+
+TEST_CASE_METHOD(Asking, "a long request invites no answer") {
+    ask(60'000);
+    greet();
+    confirm_with(answer());
+    ask(200'000);
+    CHECK(batch().records.front().bytes_after == 0);
     CHECK(invited() == 0);
 }
 
