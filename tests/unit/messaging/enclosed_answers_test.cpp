@@ -17,8 +17,9 @@ struct Asked : Bench {
     Asked() { dial(); }
 
     void dial() {
-        accept();
-        connection = StreamId{host.streams};
+        connection = StreamId{++host.streams};
+        node.inbox().on_frame(now, connection, from, {});
+        node.flush(now, host);
         token = decode_greeting(host.last_frame).value().token;
     }
     void send_batch(const std::vector<Record>& records, std::uint64_t fresh) {
