@@ -199,8 +199,12 @@ TEST_CASE_METHOD(Asking, "a request invites no answer while its connection has o
 TEST_CASE_METHOD(Asking, "a long request invites no answer") {
     ask(60'000);
     greet();
-    confirm_with(answer());
-    ask(200'000);
+    for (int i = 0; i < 4; ++i) {
+        now += host.last_method == CompressionMethod::none ? 100us : 1ms;
+        confirm(StatusCode::no_handler);
+        ask(200'000);
+    }
+    CHECK(host.last_method == CompressionMethod::none);
     CHECK(batch().records.front().bytes_after == 0);
     CHECK(invited() == 0);
 }
@@ -226,7 +230,7 @@ TEST_CASE_METHOD(Asking, "an enclosed answer that finds no room is asked for aga
 TEST_CASE_METHOD(Asking, "only a swift link without compression invites a large answer") {
     const auto exchange = [&](Duration took) {
         now += took;
-        confirm_with(answer());
+        confirm(StatusCode::no_handler);
         ask(50'000);
     };
     ask(50'000);
@@ -235,12 +239,12 @@ TEST_CASE_METHOD(Asking, "only a swift link without compression invites a large 
     CHECK(host.last_method == CompressionMethod::lzw);
     exchange(1ms);
     CHECK(host.last_method == CompressionMethod::none);
-    CHECK(invited() == small_answer_bytes);
+    CHECK(invited() == 0);
     exchange(100us);
     CHECK(invited() == large_answer_bytes);
     exchange(400us);
     CHECK(host.last_method == CompressionMethod::none);
-    CHECK(invited() == small_answer_bytes);
+    CHECK(invited() == 0);
 }
 
 TEST_CASE("the invitations have the documented bytes") {
