@@ -17,6 +17,8 @@ constexpr double fast_bytes_per_second = 16e6;
 constexpr double clearly = 0.9;
 constexpr unsigned pause_factor = 8;
 constexpr unsigned pause_max = 4'096;
+// For a trial that was quicker, but not swift. A busy host makes a swift link look like that.
+constexpr unsigned short_pause_max = 64;
 // After this many uncompressed batches, one is compressed, in case the data or the link have
 // changed.
 constexpr unsigned plain_run_max = 64;
@@ -46,10 +48,11 @@ void CompressionChoice::on_compressed(std::size_t bytes, std::size_t wire_bytes,
 void CompressionChoice::on_plain(std::size_t bytes, std::size_t answer_bytes, Duration took) {
     Course& course = courses_[size_class(bytes)];
     const double per_byte = to_seconds(took) / static_cast<double>(bytes + answer_bytes);
-    const bool is_quicker =
-        is_swift(bytes + answer_bytes, took) && per_byte < clearly * std::ranges::min(course.compressed);
-    if (!std::exchange(course.was_quicker, is_quicker) && !is_quicker) {
-        course.compressed_left = course.pause = std::min(course.pause * pause_factor, pause_max);
+    const bool is_quicker = per_byte < clearly * std::ranges::min(course.compressed);
+    const bool is_good = is_quicker && is_swift(bytes + answer_bytes, took);
+    if (!std::exchange(course.was_good, is_good) && !is_good) {
+        course.pause = std::min(course.pause * pause_factor, is_quicker ? short_pause_max : pause_max);
+        course.compressed_left = course.pause;
         course.plain_run = 0;
     } else if (++course.plain_run % plain_run_max == 0) {
         course.compressed_left = course.pause = 1;

@@ -42,7 +42,7 @@ private:
         unsigned compressed_left = 2;  // batches to compress before one goes without
         unsigned pause = 1;            // `compressed_left` after the last failure
         unsigned plain_run = 0;        // uncompressed batches since the last failure
-        bool was_quicker = false;      // whether the last of those has beaten `compressed`
+        bool was_good = false;         // whether the last of those was swift, and beat `compressed`
     };
 
     std::map<int, Course> courses_;  // one for each power of two

@@ -39,9 +39,16 @@ TEST_CASE_METHOD(Way, "a slow link never goes without compression, however well 
 
 TEST_CASE_METHOD(Way, "a link of 1 Gbit/s tries to go without compression less and less often") {
     megabits = 1'000;
-    kept_percent = GENERATE(40U, 100U);
     CHECK(send(77) == "ccp" + std::string(8, 'c') + 'p' + std::string(64, 'c') + 'p');
     CHECK(std::ranges::count(send(10'000), 'p') == 3);
+}
+
+TEST_CASE_METHOD(Way, "a link that is not swift keeps compression, even for data that does not shrink") {
+    megabits = 1'000;
+    kept_percent = 100;
+    CHECK(std::ranges::count(send(12 + 3 * 65), 'p') == 5);
+    megabits = 10'000;
+    CHECK(send(66).ends_with("cpp"));
 }
 
 TEST_CASE_METHOD(Way, "compression stays where going without is hardly quicker") {
