@@ -157,8 +157,10 @@ struct Asking : Bench {
         return envelope_of("b", {CallPart::reply, decode_topic_envelope(batch().tail()).value().part.call},
                            bytes);
     }
-    void confirm_with(const Bytes& enclosed) {
-        const Bytes frame = encode_frame(Confirmation{{batch().tokens.fresh, 1}, Bytes{0}, enclosed});
+    void refuse() { confirm_with({}, StatusCode::no_handler); }
+    void confirm_with(const Bytes& enclosed, StatusCode status = StatusCode::accepted) {
+        const Bytes statuses{static_cast<std::uint8_t>(status)};
+        const Bytes frame = encode_frame(Confirmation{{batch().tokens.fresh, 1}, statuses, enclosed});
         node.on_dialed_frame(now, StreamId{host.streams}, {}, frame, host.last_frame.size());
         take_turn();
     }
@@ -190,7 +192,7 @@ TEST_CASE_METHOD(Asking, "a request invites no answer while its connection has o
     confirm(StatusCode::accepted);
     ask();
     CHECK(invited() == 0);
-    confirm(StatusCode::no_handler);
+    refuse();
     now += 1s;
     ask();
     CHECK(invited() == small_answer_bytes);
@@ -201,7 +203,7 @@ TEST_CASE_METHOD(Asking, "a long request invites no answer") {
     greet();
     for (int i = 0; i < 4; ++i) {
         now += host.last_method == CompressionMethod::none ? 100us : 1ms;
-        confirm(StatusCode::no_handler);
+        refuse();
         ask(200'000);
     }
     CHECK(host.last_method == CompressionMethod::none);
@@ -230,7 +232,7 @@ TEST_CASE_METHOD(Asking, "an enclosed answer that finds no room is asked for aga
 TEST_CASE_METHOD(Asking, "only a swift link without compression invites a large answer") {
     const auto exchange = [&](Duration took) {
         now += took;
-        confirm(StatusCode::no_handler);
+        refuse();
         ask(50'000);
     };
     ask(50'000);
