@@ -26,10 +26,11 @@ bool EnclosedAnswers::take(StreamId connection, const Invitation& invitation) {
     MessageQueue* const queue = outbox_.queue_with_one_message(invitation.caller);
     if (queue == nullptr || is_draining_ || context_.host.has_left()) return false;
     auto& [message_id, answer] = *queue->messages().begin();
-    // Anybody can ask in a member's name, so the answer goes only to the member's own IP address.
     if (answer.kind != Kind::answer || answer.stage != Stage::unsent || answer.is_duplicate ||
-        answer.message.size() > invitation.bytes_max || answer.to.address.ip != invitation.from)
+        answer.message.size() > invitation.bytes_max)
         return false;
+    // Without a key, anybody can ask in a member's name, and must not get the answer.
+    if (!context_.is_authenticated() && answer.to.address.ip != invitation.from) return false;
     const auto envelope = decode_topic_envelope(answer.message);
     if (!envelope || envelope->part.call != invitation.call) return false;
     Quota::Share share = quota_.take({}, answer.message.size());
