@@ -9,8 +9,9 @@ namespace memberlist::messaging {
 using namespace std::chrono_literals;
 
 struct Bench {
-    static Config config() {
+    static Config config(std::shared_ptr<Keyring> keyring = nullptr) {
         Config small;
+        small.keyring = std::move(keyring);
         small.name = "a";
         small.limits.held_bytes = 1 << 20;
         return small;
@@ -99,7 +100,8 @@ struct Bench {
     TimePoint now{1s};
     Duration handler_time{};
     test::MessagingHost host;
-    Context context{config(), {}, host, Telemetry(Logger())};
+    const std::shared_ptr<Keyring> keys = std::make_shared<Keyring>();
+    Context context{config(keys), {}, host, Telemetry(Logger())};
     Messaging node{context, 1'000};
     const Bytes message = envelope();
 };

@@ -87,6 +87,15 @@ TEST_CASE_METHOD(Asked, "an answer that must not be enclosed stays in the outbox
     CHECK(has_queued());
 }
 
+TEST_CASE_METHOD(Asked, "a caller with the key gets its answer enclosed at any address") {
+    REQUIRE(keys->add_key(Bytes(16, 1)));
+    from = SocketAddress::parse("192.0.2.1:1").value();
+    dial();
+    ask();
+    reply();
+    CHECK(encloses());
+}
+
 TEST_CASE_METHOD(Asked, "a confirmation encloses no answer to another request") {
     ask();
     node.send(now, to_b(Kind::answer, envelope_of("a", {CallPart::reply, 4})));
