@@ -88,7 +88,7 @@ TEST_CASE_METHOD(Asked, "an answer that must not be enclosed stays in the outbox
 }
 
 TEST_CASE_METHOD(Asked, "a caller with the key gets its answer enclosed at any address") {
-    REQUIRE(keys->add_key(Bytes(16, 1)));
+    REQUIRE(keys->add(Bytes(16, 1)));
     from = SocketAddress::parse("192.0.2.1:1").value();
     dial();
     ask();
