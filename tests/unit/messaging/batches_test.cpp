@@ -2,6 +2,7 @@
 #include "messaging/batches.hpp"
 
 #include "unit/messaging/bench.hpp"
+#include "wire/big_endian.hpp"
 
 namespace memberlist::messaging::batches_test {
 
@@ -52,6 +53,24 @@ TEST_CASE("a chosen compression holds on a connection, and small messages get no
     config.compression = GENERATE(none, lz4);
     CHECK(method_between(config, keyed()) == config.compression);
     CHECK(method_between(config, Bench::config()) == config.compression);
+}
+
+TEST_CASE("a swift link ends the default compression, but not a chosen one") {
+    Config config = keyed();
+    config.compression = GENERATE(lzw, lz4);
+    test::MessagingHost host;
+    Context context(config, {}, host, Telemetry(Logger()));
+    std::deque<Outcome> outcomes;
+    MessageQueue queue(outcomes);
+    Batches batches(context, queue);
+    batches.on_greeting({}, {.token = 1, .boot_id = 1, .name = "b"}, 1ms);
+    for (MessageId id = 1; id <= 2; ++id) {
+        queue.add(id, {.to = {}, .message = Bytes(60'000)});
+        const std::uint64_t token = wire::read_u64(BytesView(batches.next({}, false).head).subspan(8));
+        batches.on_confirmation(TimePoint(100us), encode_frame(Confirmation{{token, 1}, Bytes{0}}), 30'000);
+    }
+    queue.add(3, {.to = {}, .message = Bytes(60'000)});
+    CHECK(batches.next({}, false).compression == (config.compression == lz4 ? lz4 : none));
 }
 
 TEST_CASE("the announcement of LZ4 has the documented bytes") {

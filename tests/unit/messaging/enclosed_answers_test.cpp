@@ -24,7 +24,7 @@ struct Asked : Bench {
     }
     void send_batch(const std::vector<Record>& records, std::uint64_t fresh) {
         host.last_frame.clear();
-        node.inbox().on_frame(now, connection, from, encode_frame(Batch{{token, fresh}, 7, records}));
+        node.inbox().on_frame(now, connection, from, encode_frame(Batch{{token, fresh}, channel, records}));
         take_turn();
     }
     void ask(std::uint64_t fresh = token_inviting(small_answer_bytes, 1)) {
@@ -48,6 +48,7 @@ struct Asked : Bench {
     SocketAddress from;
     StreamId connection;
     std::uint64_t token = 0;
+    std::uint64_t channel = 7;
 };
 
 TEST_CASE_METHOD(Asked, "a prompt answer travels in the confirmation, and needs no connection of ours") {
@@ -81,6 +82,10 @@ TEST_CASE_METHOD(Asked, "an answer that must not be enclosed stays in the outbox
     }
     SECTION("the node is about to leave") { ask(), node.begin_drain(now, now + 5s, now + 5s); }
     SECTION("the handler has posted before it") { ask(), node.send(now, to_b(Kind::message, message)); }
+    SECTION("a packet waits") {
+        ask();
+        node.send(now, {.to = member("b"), .message = message, .mode = SendMode::packet});
+    }
     if (host.requests.empty()) ask();
     reply(bytes);
     CHECK_FALSE(encloses());
@@ -141,6 +146,16 @@ TEST_CASE_METHOD(Asked, "the answer for a caller that has dialed again does not 
     CHECK(host.closed == 1);
     greet();
     CHECK(to_bytes(batch().tail()) == envelope_of("a", {CallPart::reply, 2}));
+}
+
+TEST_CASE_METHOD(Asked, "the connection of another caller makes us send no answer again") {
+    ask();
+    reply();
+    REQUIRE(encloses());
+    channel = 8;
+    dial();
+    send_batch({}, 1);
+    CHECK_FALSE(has_queued());
 }
 
 TEST_CASE_METHOD(Asked, "the failure of an enclosed answer's second copy is not counted") {
@@ -205,6 +220,13 @@ TEST_CASE_METHOD(Asking, "a request invites no answer while its connection has o
     now += 1s;
     ask();
     CHECK(invited() == small_answer_bytes);
+}
+
+TEST_CASE_METHOD(Asking, "a connection that may have to make room invites no answer") {
+    host.streams_allowed = 1;
+    ask();
+    greet();
+    CHECK(invited() == 0);
 }
 
 TEST_CASE_METHOD(Asking, "a long request invites no answer") {
