@@ -174,7 +174,8 @@ struct Asking : Bench {
         Outgoing request = to_b(Kind::request, envelope_of("a", {CallPart::request, 1}, bytes));
         request.operation = OpId{++calls};
         request.deadline = now + 60s;
-        REQUIRE(node.request(now, std::move(request)));
+        const Result<void> started = node.request(now, std::move(request));
+        REQUIRE(started);
         take_turn();
     }
     Bytes answer(std::size_t bytes = 100) const {
