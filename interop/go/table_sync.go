@@ -177,8 +177,10 @@ func (t *Table) noteUnlistedWriter(named section) {
 	if named.kind == sectionEnded || !mayHaveEntries {
 		return
 	}
+	// A disputed writer is known to belong to the cluster, so older syncs wait for its entries, too.
+	isAwaited := named.size > 0 && t.node.disputed.has(named.writer)
 	for s := range t.syncs {
-		if !s.mustRepeat && time.Since(s.beganAt) < t.answerTimeout() {
+		if !s.mustRepeat && (isAwaited || time.Since(s.beganAt) < t.answerTimeout()) {
 			s.mustRepeat = !slices.ContainsFunc(t.departed, isRemembered)
 		}
 	}

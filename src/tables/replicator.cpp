@@ -109,9 +109,9 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply) {
     if (is_settled && !syncs_.is_caught_up() && syncs_.was_node_ready_at(reply.request))
         partners_.note_all_named(now, reply.sender);
     partners_.on_compared(now, compare, is_settled ? Answer::settled : Answer::unsettled);
-    if (std::ranges::any_of(reply.answer->sections,
-                            [&](const Section& any) { return is_of_unlisted_writer(any); }))
-        syncs_.on_unlisted_writer(now);
+    for (const Section& section : reply.answer->sections) {
+        if (is_of_unlisted_writer(section)) syncs_.on_unlisted_writer(now, section);
+    }
 }
 
 // Whether the section shows entries of a writer that gossip has yet to tell us about. If we

@@ -82,10 +82,13 @@ void Syncs::on_answer_unused(TimePoint now, LogicalTime named) {
 
 // An answer has entries of a writer that is not in our member list. Gossip should soon tell us that
 // the writer has joined, or tell the answer's sender that the writer has gone, so young syncs poll
-// again. Older syncs take the writer to be outside the cluster, or they might never end.
-void Syncs::on_unlisted_writer(TimePoint now) {
+// again. Older syncs take the writer to be outside the cluster, or they might never end. But a
+// disputed writer is known to belong to the cluster, so its entries are awaited until the dispute
+// ends.
+void Syncs::on_unlisted_writer(TimePoint now, const Section& section) {
+    const bool is_awaited = section.map_bytes > 0 && context_.disputed.contains(section.writer);
     for (auto& [caller, sync] : syncs_) {
-        if (now < sync.first_poll + context_.timing.answer_timeout) restart(now, sync);
+        if (is_awaited || now < sync.first_poll + context_.timing.answer_timeout) restart(now, sync);
     }
 }
 

@@ -46,8 +46,8 @@ public:
     // Call it when a member's answer has named a version of a map that we are not going to fetch.
     // `named` is the logical time of that answer.
     void on_answer_unused(TimePoint now, LogicalTime named);
-    // An answer has named the entries of a writer that is not in our member list.
-    void on_unlisted_writer(TimePoint now);
+    // An answer has this section of a writer that is not in our member list.
+    void on_unlisted_writer(TimePoint now, const Section& section);
 
     void advance(TimePoint now);
     TimePoint next_deadline(TimePoint now) const;

@@ -145,6 +145,15 @@ TEST_CASE("compares and pulls that fail at once are repeated with pauses") {
     CHECK(bench.node.syncs().is_caught_up());  // although its own sync was resting
 }
 
+TEST_CASE("a sync waits for the entries of a disputed writer until the dispute ends") {
+    Bench bench;
+    bench.node.set_disputed({{"b", bench.now + 1min}});
+    bench.add("a").answers(message_of(Message::settled_answer, "b", Section::head));
+    CHECK_FALSE(bench.sync(10s));
+    bench.node.set_disputed({});
+    CHECK(bench.sync(10s));
+}
+
 TEST_CASE("a member is not skipped before it has had its turn, however old the sync is") {
     const Poll poll{.begun = 5};
     CHECK(need_of({.standing = Holder{}, .failed = 4}, poll, 6, TimePoint(1h)) == Need::its_answer);
