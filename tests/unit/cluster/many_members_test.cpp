@@ -22,7 +22,7 @@ struct Star {
         config.probe_interval = config.gossip_interval = config.push_pull_interval = 1h;
         config.compression = CompressionMethod::none;
         config.on_request["get"] = [](const TopicRequest& request) {
-            std::ignore = request.reply(Bytes(2'000));
+            std::ignore = request.reply(Bytes(20'000));  // too large to travel in a confirmation
         };
         return network.create(config).value();
     }
