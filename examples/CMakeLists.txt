@@ -5,7 +5,7 @@
 cmake_minimum_required(VERSION 3.22)
 project(memberlist_examples LANGUAGES CXX)
 
-find_package(memberlist 0.9 REQUIRED OPTIONAL_COMPONENTS asio status transports serf consul)
+find_package(memberlist 0.10 REQUIRED OPTIONAL_COMPONENTS asio status transports serf consul)
 find_package(spdlog QUIET)
 find_package(PkgConfig QUIET)
 if(PKG_CONFIG_FOUND)

@@ -7,9 +7,9 @@
 // read it from here.
 #pragma once
 
-#define MEMBERLIST_VERSION_MAJOR 0  ///< Rises with milestones.
-#define MEMBERLIST_VERSION_MINOR 9  ///< Rises with additions and changes of the interface.
-#define MEMBERLIST_VERSION_PATCH 0  ///< Rises with releases that have only fixes.
+#define MEMBERLIST_VERSION_MAJOR 0   ///< Rises with milestones.
+#define MEMBERLIST_VERSION_MINOR 10  ///< Rises with additions and changes of the interface.
+#define MEMBERLIST_VERSION_PATCH 0   ///< Rises with releases that have only fixes.
 
 // Turns a number into a string literal.
 #define MEMBERLIST_TEXT_OF_VALUE(number) #number
