@@ -122,6 +122,22 @@ func TestSyncWaitsForAHolderThatTheSeedSuspects(t *testing.T) {
 	})
 }
 
+func TestSyncWaitsForEntriesThatTheSeedHoldsOfItsSuspect(t *testing.T) {
+	simulate(t, func(w *network) {
+		_, nodes := w.publisher("v", "seed")
+		w.sync(w.open(nodes[0]))
+		w.drop(func(from, to string, _ []byte) bool { return from == "a" || to == "a" })
+		time.Sleep(10 * time.Second) // on virtual time, until a is suspected
+		node := w.create("b", Options{}, patient)
+		w.joinOnly(node, "seed")
+		b := w.open(node)
+		expect(w, []error{b.Sync(w.within(time.Minute))}, context.DeadlineExceeded)
+		w.drop(nil)
+		time.Sleep(time.Minute)
+		w.syncsTo(b, Entry{"a", "k", "v"})
+	})
+}
+
 func TestNoHolderSpeaksForAMemberThatOnlySomeSeedsList(t *testing.T) {
 	for _, order := range []string{"ls", "sl"} {
 		simulate(t, func(w *network) {
