@@ -3,7 +3,7 @@
 #include "support/catch.hpp"
 
 using namespace memberlist;
-using namespace memberlist::net;
+using namespace memberlist::os;
 
 namespace {
 

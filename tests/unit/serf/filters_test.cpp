@@ -11,6 +11,7 @@ using namespace memberlist::serf;
 using namespace std::chrono_literals;
 using memberlist::Bytes;
 using memberlist::BytesView;
+using memberlist::TimePoint;
 
 namespace {
 
