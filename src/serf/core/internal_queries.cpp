@@ -78,7 +78,7 @@ InternalQueries::Answer InternalQueries::change_keys(TimePoint now, const QueryM
     std::optional<std::string> refusal;
     if (context_.config.keyring == nullptr || context_.config.keyring->empty()) {
         refusal = "No keyring to modify (encryption not enabled)";
-    } else if (const auto changed = change_key(query.name, request->key.bytes); !changed) {
+    } else if (const auto changed = change_key(query, request->key.bytes); !changed) {
         refusal = message_of(changed.error());
     }
     log_change(now, query, refusal);
@@ -104,14 +104,14 @@ void InternalQueries::log_change(TimePoint now, const QueryMessage& query,
     context_.log(level, failure_of(query.name) + ": " + *refusal + " (asked by " + source + ')');
 }
 
-Result<void> InternalQueries::change_key(std::string_view name, BytesView key) {
+Result<void> InternalQueries::change_key(const QueryMessage& query, BytesView key) {
     Keyring& keyring = *context_.config.keyring;
-    if (name == query_install_key) return install_key(key);
-    if (name == query_use_key) return keyring.use(key);
+    if (query.name == query_install_key) return install_key(key, query.source);
+    if (query.name == query_use_key) return keyring.use(key);
     return keyring.remove(key);
 }
 
-Result<void> InternalQueries::install_key(BytesView key) {
+Result<void> InternalQueries::install_key(BytesView key, std::string_view asker) {
     Keyring& keyring = *context_.config.keyring;
     const std::vector<Bytes> keys = keyring.keys();
     if (std::ranges::any_of(keys, [key](const Bytes& known) { return std::ranges::equal(known, key); }))
@@ -122,7 +122,8 @@ Result<void> InternalQueries::install_key(BytesView key) {
                                                " keys or more; remove those that are not in use"};
     }
     auto added = keyring.add(key);
-    if (added && !context_.config.saves_keys)
+    // A program that installs a key has that key, but those of the other members do not hear of it.
+    if (added && !context_.config.saves_keys && !context_.is_self(asker))
         context_.log(LogLevel::warn,
                      "The cluster's new key is not saved, and is lost when this node restarts; add it to the "
                      "node's configuration before then, or use keyring_file (--keyring-file)");

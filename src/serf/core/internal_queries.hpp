@@ -36,8 +36,8 @@ private:
     std::optional<Bytes> describe(std::string_view member) const;
     Answer change_keys(TimePoint now, const QueryMessage& query);
     void log_change(TimePoint now, const QueryMessage& query, const std::optional<std::string>& refusal);
-    Result<void> change_key(std::string_view name, BytesView key);
-    Result<void> install_key(BytesView key);
+    Result<void> change_key(const QueryMessage& query, BytesView key);
+    Result<void> install_key(BytesView key, std::string_view asker);
     Bytes list_keys(std::size_t bytes_max) const;
 
     Context& context_;

@@ -70,7 +70,7 @@ TEST_CASE_METHOD(Host, "a keyring file that everybody can read opens, and is clo
 }
 #endif
 
-TEST_CASE_METHOD(Host, "only a node that does not save a new key warns of it, and only once") {
+TEST_CASE_METHOD(Host, "only a node that does not save another's new key warns of it, and only once") {
     const bool saves = GENERATE(false, true);
     if (!saves) config.keyring_file.clear();
     config.node.log = [this](const LogRecord& line) {
@@ -78,8 +78,15 @@ TEST_CASE_METHOD(Host, "only a node that does not save a new key warns of it, an
             ++unsaved;
     };
     Serf node = start();
+    REQUIRE(node.install_key(key(3)));
+    CHECK(unsaved == 0);
+
+    Config of_asker = named("asker");
+    of_asker.node.secret_key = key(1);
+    Serf asker = create(network, of_asker).serf;
+    REQUIRE(asker.join({"a"}));
     for (const Bytes& installed : {key(1), key(2), key(2)})
-        CHECK(node.install_key(installed).value().messages.empty());
+        CHECK(asker.install_key(installed).value().messages.empty());
     CHECK(unsaved == (saves ? 0 : 1));
 }
 
