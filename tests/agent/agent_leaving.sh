@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # agent_leaving.sh BIN plain|serf: --leave-on-terminate and --leave-on-interrupt decide whether a
-# signal makes the agent leave. The command `leave` always does.
+# signal makes the agent leave. The command `leave` always does. Serf's events outlive a stop.
 source "$(dirname "$0")/../support/shell_tests.sh"
 
 program=$1/memberlist-agent
@@ -42,4 +42,19 @@ check "SIGINT leaves by default" INT left --leave-on-terminate false
 check "SIGTERM can stop without a leave" TERM failed --leave-on-terminate false
 check "SIGINT can stop without a leave" INT failed --leave-on-interrupt false
 check "the command always leaves" command left --leave-on-terminate false --leave-on-interrupt false
+
+# Without rounds of gossip, the last of these events still wait at the stop.
+if [[ "$2" == serf ]]; then
+    start watcher "$program" --name watcher "${common[@]}" --suspicion-mult 100
+    start agent "$program" --name agent "${common[@]}" --join "${address[watcher]}" --control "$dir/agent.sock" \
+        --leave-on-terminate false --gossip-interval 10m --broadcast-timeout 1m --suspicion-mult 100
+    await_members watcher agent
+    for job in {1..100}; do
+        "$program" event --coalesce=false job "$(printf %400d "$job")" --control "$dir/agent.sock" >/dev/null
+    done
+    stop agent TERM
+    problem=""
+    within 60 has_said watcher '"event":"user"' 100 || problem="$(count_of watcher '"event":"user"') of 100 have arrived"
+    report "a stop without a leave hands over the events that wait" "$problem"
+fi
 conclude

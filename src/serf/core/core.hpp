@@ -99,6 +99,8 @@ public:
         release_events(now);
         return intent;
     }
+    // For a node that stops without a leave; see EventOutbox.
+    void release_for_hand_over(TimePoint now) { outbox_.release_for_hand_over(now); }
     // See EventOutbox::add().
     Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
     // Starts a query. The output DeliverReply follows for each reply, and finally with

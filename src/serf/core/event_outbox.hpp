@@ -33,7 +33,7 @@ public:
     // Call it with each push/pull state of a peer, before that state is merged.
     void before_merge(BytesView state);
 
-    // --- for a node that leaves ---
+    // --- for a node that leaves or stops ---
     // Sends as many further events as our state can hold, which we hand over to other members.
     void release_for_hand_over(TimePoint now);
     // A member has taken a state that we made when our event clock stood at `clock`, or later.

@@ -1,4 +1,5 @@
 // Our user events wait until gossip can carry them.
+#include "serf/rpc/waiting_events.hpp"
 #include "unit/serf/core_fixture.hpp"
 #include "unit/serf/serf_cluster.hpp"
 
@@ -112,6 +113,32 @@ TEST_CASE("a node refuses a join already while its leave sends the events that w
     REQUIRE(status_of(nodes[1], "n0") == MemberStatus::alive);
     const auto joined = nodes[0].serf.join({"n1"});
     CHECK((!joined && joined.error().code == Errc::shutting_down));
+}
+
+TEST_CASE("a node that stops without a leave can hand the events that wait to each of a few members") {
+    Network network;
+    auto nodes = cluster(network, 6);
+    const bool has_silent_member = GENERATE(false, true);
+    if (has_silent_member) network.partition({"n1"});
+    send_jobs(nodes[0], 400, 400);
+    const TimePoint began = network.now();
+    CHECK(hand_over_waiting_events(nodes[0].serf));
+    CHECK(network.now() - began < (has_silent_member ? 6s : 1s));
+    nodes[0].serf.shutdown();
+    network.run_for(1s);
+    for (const std::size_t i : {0U, 2U, 3U, 4U, 5U}) CHECK(nodes[i].notes->events.size() == 400);
+    CHECK(status_of(nodes[2], "n0") == MemberStatus::alive);
+}
+
+TEST_CASE("a hand-over of events asks nobody if none wait, and fails if nobody takes them") {
+    Network network;
+    auto nodes = cluster(network, 2);
+    network.partition({"n1"});
+    const TimePoint began = network.now();
+    CHECK(hand_over_waiting_events(nodes[0].serf));
+    CHECK(network.now() == began);
+    send_jobs(nodes[0], 400);
+    CHECK(hand_over_waiting_events(nodes[0].serf).error().code == Errc::join_failed);
 }
 
 TEST_CASE("a shutdown warns of the events that it drops") {
