@@ -25,13 +25,18 @@ std::pair<std::vector<Value>, Errc> read(BytesView input, std::size_t piece) {
     return {std::move(values), error};
 }
 
+// Unlike ==, this takes a NaN to be the same as itself.
+bool are_same(const Value& one, const Value& other) {
+    return Value::to_msgpack(one) == Value::to_msgpack(other);
+}
+
 // `convert` either refuses the value or gives something that is written as it was read.
 template <class Convert, class Write>
 void check(const Value& value, const Convert& convert, const Write& write) {
     try {
         const auto meaning = convert(value);
         const Value written = write(meaning);
-        FUZZ_CHECK(write(convert(written)) == written);
+        FUZZ_CHECK(are_same(write(convert(written)), written));
     } catch (const Value::exception&) {  // refused
     }
 }
@@ -43,7 +48,7 @@ void fuzz_one(BytesView input) {
     const auto [same, same_error] = read(input, 7);
     // A value that is too long may be read if it arrives at once.
     FUZZ_CHECK(same.size() <= values.size() || error != Errc::truncated);
-    if (input.size() <= value_bytes_max) FUZZ_CHECK(values == same && error == same_error);
+    if (input.size() <= value_bytes_max) FUZZ_CHECK(are_same(values, same) && error == same_error);
     const auto write = [](const auto& meaning) { return serf::rpc::to_value(meaning); };
     for (const Value& value : values) {
         check(value, serf::rpc::members_of, [&](const auto& members) {
