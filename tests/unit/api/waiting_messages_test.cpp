@@ -21,6 +21,7 @@ struct SlowNode final : WaitingMessages::Host {
     TimePoint now() const override { return time; }
     Duration time_in_callbacks() const override { return spent; }
     bool has_unread_packets() const override { return has_packets; }
+    bool is_leaving() const override { return leaves; }
     void report(UserMessage&& message) override {
         reported.emplace_back(as_text(message.payload).substr(0, 8));
         time += work;
@@ -54,6 +55,7 @@ struct SlowNode final : WaitingMessages::Host {
     TimePoint time{1h};
     Duration spent{};
     bool has_packets = false;
+    bool leaves = false;
     bool is_turn_due = false;
     Texts reported;
     std::map<Errc, std::uint64_t> dropped;
@@ -81,6 +83,14 @@ TEST_CASE("messages wait once a handler has kept the node busy for probe_timeout
     while (!node.is_turn_due && node.reported.size() < 5'000) node.step(Texts(16, "x"));
     CHECK(node.reported.size() >= 500);
     CHECK(node.reported.size() <= 1'000);
+}
+
+TEST_CASE("a node that leaves lets messages wait after two shares, so that it empties its sockets") {
+    SlowNode node(10ms);
+    node.leaves = true;
+    for (int i = 0; i < 100; ++i) node.stream("x");
+    CHECK(node.reported.size() <= 6);
+    CHECK(node.queue.last_number() == 100 - node.reported.size());
 }
 
 TEST_CASE("messages never wait for a handler that leaves the node half of its time") {
