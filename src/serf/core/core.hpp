@@ -101,6 +101,7 @@ public:
     }
     // For a node that stops without a leave; see EventOutbox.
     void release_for_hand_over(TimePoint now) { outbox_.release_for_hand_over(now); }
+    void on_handed_over(LamportTime clock) { outbox_.on_handed_over(clock); }
     // See EventOutbox::add().
     Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
     // Starts a query. The output DeliverReply follows for each reply, and finally with
@@ -134,6 +135,8 @@ public:
     // The members that have failed, and those of our snapshot that we have not heard of since.
     std::vector<std::string> missing_members() const;
     std::size_t unsent_events() const { return outbox_.unsent(); }
+    // Whether some of our own events are unsent, or no other member has shown to have them.
+    bool is_sole_holder_of_events() const { return outbox_.unsent() + outbox_.unconfirmed() > 0; }
     // Whether our state may have user events that other members lack.
     bool has_events_to_hand_over() const { return context_.broadcasts.events() + outbox_.unconfirmed() > 0; }
     bool has_gossip() const {

@@ -10,9 +10,9 @@ namespace memberlist::serf {
 
 class Serf;
 
-// Gives the waiting events to some members in a push/pull, as many as Serf's state holds. Returns
-// at once if none wait, and otherwise within `broadcast_timeout`. Fails if no member took them.
-// Call shutdown() next, which warns of those that still wait.
+// Gives our events to some members in a push/pull, as many as Serf's state holds. Returns at once
+// if each has reached another member, and otherwise within `broadcast_timeout`. Fails if no member
+// took them. Call shutdown() next, which warns of those that still wait.
 Result<void> hand_over_waiting_events(Serf& node);
 
 }  // namespace memberlist::serf

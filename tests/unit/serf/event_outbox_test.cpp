@@ -120,19 +120,33 @@ TEST_CASE("a node that stops without a leave can hand the events that wait to ea
     auto nodes = cluster(network, 6);
     const bool has_silent_member = GENERATE(false, true);
     if (has_silent_member) network.partition({"n1"});
-    send_jobs(nodes[0], 400, 400);
+    const std::size_t count = GENERATE(30U, 400U);  // 30 fit into the gossip queue
+    send_jobs(nodes[0], count, 400);
     const TimePoint began = network.now();
     CHECK(hand_over_waiting_events(nodes[0].serf));
     CHECK(network.now() - began < (has_silent_member ? 6s : 1s));
     nodes[0].serf.shutdown();
     network.run_for(1s);
-    for (const std::size_t i : {0U, 2U, 3U, 4U, 5U}) CHECK(nodes[i].notes->events.size() == 400);
+    for (const std::size_t i : {0U, 2U, 3U, 4U, 5U}) CHECK(nodes[i].notes->events.size() == count);
     CHECK(status_of(nodes[2], "n0") == MemberStatus::alive);
+}
+
+TEST_CASE("events that are gossiped but unconfirmed do not limit the hand-over at a stop") {
+    Network network;
+    auto nodes = cluster(network, 14, 1min);
+    send_jobs(nodes[0], 600, 400);
+    REQUIRE(network.run_until([&] { return nodes[0].notes->events.size() >= 250; }, 5min));
+    CHECK(hand_over_waiting_events(nodes[0].serf));
+    nodes[0].serf.shutdown();
+    network.run_for(1s);
+    for (const TestNode& node : nodes) CHECK(node.notes->events.size() == 600);
 }
 
 TEST_CASE("a hand-over of events asks nobody if none wait, and fails if nobody takes them") {
     Network network;
     auto nodes = cluster(network, 2);
+    send_jobs(nodes[0], 1);
+    network.run_for(2s);
     network.partition({"n1"});
     const TimePoint began = network.now();
     CHECK(hand_over_waiting_events(nodes[0].serf));
