@@ -3,7 +3,6 @@
 #include "support/catch.hpp"
 
 using namespace memberlist;
-using namespace memberlist::os;
 
 namespace {
 
