@@ -93,6 +93,16 @@ TEST_CASE("a node that leaves lets messages wait after two shares, so that it em
     CHECK(node.queue.last_number() == 100 - node.reported.size());
 }
 
+TEST_CASE("a node that leaves pauses in full between two turns, even if it seems idle") {
+    SlowNode node(30ms);
+    node.leaves = true;
+    node.step(Texts(3, "x"));
+    for (int i = 0; i < 5; ++i) REQUIRE(node.turn() == 0);
+    CHECK(node.queue.take_turn() == node.time + 25ms);
+    node.time += 25ms;
+    CHECK(node.turn() == 1);
+}
+
 TEST_CASE("messages never wait for a handler that leaves the node half of its time") {
     SlowNode node(1ms);
     for (int i = 0; i < 1'000; ++i, node.time += 11ms) node.step(Texts(10, "x"));
