@@ -101,6 +101,7 @@ public:
     }
     // For a node that stops without a leave; see EventOutbox.
     void release_for_hand_over(TimePoint now) { outbox_.release_for_hand_over(now); }
+    bool is_handing_over() const { return outbox_.is_handing_over(); }
     void on_handed_over(LamportTime clock) { outbox_.on_handed_over(clock); }
     // See EventOutbox::add().
     Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce);

@@ -69,7 +69,7 @@ bool EventOutbox::has_room(TimePoint now) {
     constexpr std::size_t queued_max = 64;
     if (unconfirmed_.sent_into_silence() >= sent_into_silence_max) return false;
     // Nothing may push an event out of the state that we hand over.
-    if (was_cut_off_at_leave_.has_value() && lag() >= CoreLimits::history_slots) return false;
+    if (is_handing_over() && lag() >= CoreLimits::history_slots) return false;
     return context_.broadcasts.events() < queued_max || beside_full_queue_.take(now);
 }
 
@@ -89,7 +89,7 @@ void EventOutbox::send_oldest(TimePoint now) {
 // The repetition keeps the event's time, so a member that has the event ignores it, and does not
 // confirm it either. So we wait for no confirmation after that.
 void EventOutbox::repeat_overdue() {
-    if (was_cut_off_at_leave_.has_value()) return;  // the leave needs a confirmation of each
+    if (is_handing_over()) return;  // the leave needs a confirmation of each
     while (lag() > overdue_lag) {
         const bool is_outdated = lag() > CoreLimits::history_slots;
         const auto [time, event] = unconfirmed_.take_oldest();

@@ -36,6 +36,7 @@ public:
     // --- for a node that leaves or stops ---
     // Sends as many further events as our state can hold, which we hand over to other members.
     void release_for_hand_over(TimePoint now);
+    bool is_handing_over() const { return was_cut_off_at_leave_.has_value(); }
     // A member has taken a state that we made when our event clock stood at `clock`, or later.
     void on_handed_over(LamportTime clock);
     // Forgets the events that are unsent or unconfirmed, and returns their number.

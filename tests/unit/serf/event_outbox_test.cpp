@@ -133,13 +133,15 @@ TEST_CASE("a node that stops without a leave can hand the events that wait to ea
 
 TEST_CASE("events that are gossiped but unconfirmed do not limit the hand-over at a stop") {
     Network network;
-    auto nodes = cluster(network, 14, 1min);
-    send_jobs(nodes[0], 600, 400);
-    REQUIRE(network.run_until([&] { return nodes[0].notes->events.size() >= 250; }, 5min));
+    auto nodes = cluster(network, 2);
+    network.set_quality("n1", "n0", {.loss = 1});
+    send_jobs(nodes[0], 100);
+    network.run_for(2s);
+    send_jobs(nodes[0], 450, 400);
     CHECK(hand_over_waiting_events(nodes[0].serf));
     nodes[0].serf.shutdown();
     network.run_for(1s);
-    for (const TestNode& node : nodes) CHECK(node.notes->events.size() == 600);
+    for (const TestNode& node : nodes) CHECK(node.notes->events.size() == 550);
 }
 
 TEST_CASE("a hand-over of events asks nobody if none wait, and fails if nobody takes them") {
