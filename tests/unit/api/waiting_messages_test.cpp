@@ -93,10 +93,11 @@ TEST_CASE("a node that leaves lets messages wait after two shares, so that it em
     CHECK(node.queue.last_number() == 100 - node.reported.size());
 }
 
-TEST_CASE("a node that leaves pauses in full between two turns, even if it seems idle") {
+TEST_CASE("a node that leaves pauses in full while messages from streams wait, even if it seems idle") {
     SlowNode node(30ms);
     node.leaves = true;
     node.step(Texts(3, "x"));
+    node.stream("y");
     for (int i = 0; i < 5; ++i) REQUIRE(node.turn() == 0);
     CHECK(node.queue.take_turn() == node.time + 25ms);
     node.time += 25ms;
