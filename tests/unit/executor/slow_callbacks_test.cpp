@@ -225,6 +225,15 @@ struct Leaver : Pair {
             {.topic = "job", .sender = "other", .number = {}, .key = {}, .payload = {}});
         for (int i = 0; i < count; ++i) send(wire::UserData{job});
     }
+    void send_stream(const std::string& payload) {
+        Bytes message;
+        wire::encode_user_stream(as_bytes(payload), message);
+        NodePort port = board->find(slow->bound_address()).value();
+        const auto pipe = std::make_shared<Pipe>();
+        StreamPort stream = port.accepted(other->bound_address(), std::make_unique<PipeEnd>(pipe, 1));
+        pipe->set_end(1, stream);
+        stream.received(message);
+    }
     // Moves the clock only while the node has no work.
     void run_until(const std::function<bool()>& is_done) {
         for (int steps = 0; !is_done(); ++steps) {
@@ -302,6 +311,36 @@ TEST_CASE("a flood that follows the announcement does not prolong a leave") {
     CHECK_FALSE(*node.outcome);
     CHECK(node.handled >= 500);
     CHECK(node.handled < 510);
+}
+
+// The late streams stand for those that the system still holds when the announcement has ended.
+TEST_CASE("a leave that is behind with streams finishes those that it reads within a round trip") {
+    Leaver node(10, no_timeout);
+    for (int i = 0; i < 50; ++i) node.send_stream("job");
+    node.send_leave();  // the announcement ends when the last other member is gone
+    node.run_until([&] { return node.slow->member_count() == 0; });
+    const TimePoint announced = node.clock->now();
+    node.run_until([&] { return node.clock->now() > announced + 200ms; });
+    for (int i = 0; i < 20; ++i) node.send_stream("late");
+    node.run_until([&] { return node.clock->now() > announced + 1s; });
+    for (int i = 0; i < 20; ++i) node.send_stream("too late");
+    node.run_until_left();
+    CHECK_FALSE(*node.outcome);
+    CHECK(std::ranges::count(node.seen, "late") == 20);
+    CHECK(std::ranges::count(node.seen, "too late") < 5);
+}
+
+TEST_CASE("a node that leaves reads streams ahead of a handler that is only a little slow") {
+    Leaver node(2, no_timeout);
+    node.work = 5ms;
+    for (std::uint64_t read = 3; read <= 60; ++read) {
+        node.send_stream("job");
+        node.run_until([&] { return node.slow->stats().user_messages_received == read; });
+    }
+    CHECK(node.seen.size() < 20);
+    node.run_until_left();
+    CHECK_FALSE(*node.outcome);
+    CHECK(node.handled == 60);
 }
 
 TEST_CASE("a cancel or a shutdown ends a leave's wait for messages, and the leave reports that") {

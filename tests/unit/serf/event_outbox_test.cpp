@@ -131,6 +131,35 @@ TEST_CASE("a node that stops without a leave can hand the events that wait to ea
     CHECK(status_of(nodes[2], "n0") == MemberStatus::alive);
 }
 
+TEST_CASE("a hand-over of events goes to 16 members, and push/pulls bring them to the others") {
+    Network network;
+    auto nodes = cluster(network, 20);
+    const auto complete = [&] {
+        return std::ranges::count_if(nodes,
+                                     [](const TestNode& node) { return node.notes->events.size() == 100; });
+    };
+    send_jobs(nodes[0], 100, 400);
+    CHECK(hand_over_waiting_events(nodes[0].serf));
+    nodes[0].serf.shutdown();
+    network.run_for(10ms);
+    CHECK(complete() == 1 + 16);
+    CHECK(network.run_until([&] { return complete() == 20; }, 5min));
+}
+
+TEST_CASE("a node that requires names in addresses can hand its events over") {
+    Network network;
+    const TestNode heir = create(network, named("heir"));
+    Config config = named("sender");
+    config.node.require_node_names = true;
+    TestNode sender = create(network, config);
+    REQUIRE(sender.serf.join({"heir/heir"}));
+    send_jobs(sender, 100, 400);
+    CHECK(hand_over_waiting_events(sender.serf));
+    sender.serf.shutdown();
+    network.run_for(1s);
+    CHECK(heir.notes->events.size() == 100);
+}
+
 TEST_CASE("events that are gossiped but unconfirmed do not limit the hand-over at a stop") {
     Network network;
     auto nodes = cluster(network, 2);
