@@ -142,7 +142,8 @@ def unread_answers(context):
     try:
         for host in range(2, 6):
             socks += bounds.open_from(context, f"127.0.0.{host}", bounds.PUSH_PULLS // 4, wire.push_pull())
-        live.wait_until("the answers are too many", lambda: context.victim.drops()["limit_exceeded"] > before)
+        # The figures may come only after all answers are encoded, whose CPU time has its own bound.
+        live.wait_until("the answers are too many", lambda: context.victim.drops()["limit_exceeded"] > before, live.HANG)
         return f"{len(socks)} streams"
     finally:
         close_all(socks)
