@@ -4,7 +4,7 @@ project(hello LANGUAGES CXX)
 include(FetchContent)
 FetchContent_Declare(memberlist
     GIT_REPOSITORY https://git.example.org/memberlist.git
-    GIT_TAG 6d1d087fe2964f9c680bcad1eaef5dfe31a2a493)  # version 0.9.0
+    GIT_TAG v0.10.0)
 FetchContent_MakeAvailable(memberlist)
 add_executable(hello hello.cpp)
 target_link_libraries(hello PRIVATE memberlist::memberlist)
