@@ -61,10 +61,12 @@ std::string describe_incomplete(KeyStep step, const KeyAnswers& answers) {
     return text;
 }
 
-enum class FailedMembers : std::uint8_t { left_out, forbid_changes };
+}  // namespace
+
+std::string_view command_of(KeyStep step) { return query_of(step).substr(internal_prefix.size()); }
 
 // Go only counts the answers, so that of a newcomer can hide a member that is silent.
-Result<KeyAnswers> ask_members(const Serf& node, KeyStep step, BytesView key, FailedMembers rule) {
+Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key, FailedMembers rule) {
     RunningSerf& serf = RunningSerf::of(node);
     const auto silent = std::make_shared<std::set<std::string>>();
     const auto note_members = [&serf, step, rule, silent]() -> Result<void> {
@@ -100,16 +102,9 @@ Result<KeyAnswers> ask_members(const Serf& node, KeyStep step, BytesView key, Fa
     return answers;
 }
 
-}  // namespace
-
-std::string_view command_of(KeyStep step) { return query_of(step).substr(internal_prefix.size()); }
-
-Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key) {
-    return ask_members(node, step, key, FailedMembers::left_out);
-}
-
 Result<KeyReport> take_key_step(const Serf& node, KeyStep step, BytesView key) {
-    return outcome_of(step, ask_members(node, step, key, FailedMembers::forbid_changes), Errc::no_response);
+    return outcome_of(step, ask_about_keys(node, step, key, FailedMembers::forbid_changes),
+                      Errc::no_response);
 }
 
 Error refusal_for_failed(KeyStep step, const std::vector<std::string>& missing, Errc code) {

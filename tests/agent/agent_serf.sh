@@ -144,6 +144,9 @@ curl -sSN --unix-socket "$dir/a.sock" "http://localhost/v1/events?after=0" >"$di
 await client '"event":"suspect","node":"c",.*"accuser":"[ab]"'
 report "clients are told who suspected it" "$(! has_exited client || echo "the stream has ended")"
 await a '"event":"failed","node":"c"'
+expect "a failed member forbids a change of keys" 1 "would miss failed members.*: c$" "${a[@]}" keys use "$fingerprint"
+expect "it does so over the RPC, too" 1 "would miss failed members.*: c$" \
+    env SERF_RPC_AUTH=secret "$program" serf --rpc "$rpc" keys use "$fingerprint"
 expect "the missing member is declared to have left" 0 "^declared_left: c$" "${a[@]}" force-leave c
 expect "the rotation resumes as it has said" 0 "^no member has the key [0-9a-f]{16} any more$" \
     "${a[@]}" keys rotate --resume "$fingerprint"

@@ -26,17 +26,22 @@ struct KeyAnswers {
     std::vector<std::string> unsaved = {};
 };
 
-// These succeed even if members refuse or stay silent. As in Go, they leave out the members that
-// have failed, which Go's `serf keys` expects of an agent. `key` is empty for a list.
-Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key);
+enum class FailedMembers : std::uint8_t {
+    left_out,        // as in Go, and as Go's `serf keys` expects of an agent
+    forbid_changes,  // see refusal_for_failed()
+};
+
+// These succeed even if members refuse or stay silent. `key` is empty for a list. Through an
+// agent, failed members always forbid changes.
+Result<KeyAnswers> ask_about_keys(const Serf& node, KeyStep step, BytesView key, FailedMembers rule);
 Result<KeyAnswers> ask_about_keys(RpcClient& agent, KeyStep step, BytesView key);
 
 // Carries out a call of Serf's public API.
 Result<KeyReport> take_key_step(const Serf& node, KeyStep step, BytesView key);
 
-// The error with which the public API refuses a change while the members `missing` have failed.
-// They would return with their old keys, and be locked out. Go changes the keys of the others, and
-// reports success (keymanager.go handleKeyRequest).
+// The error that refuses a change while the members `missing` have failed. They would return with
+// their old keys, and be locked out. Go changes the keys of the others, and reports success
+// (keymanager.go handleKeyRequest).
 Error refusal_for_failed(KeyStep step, const std::vector<std::string>& missing, Errc code);
 
 // The command of Serf's RPC for this step, such as "install-key".

@@ -49,7 +49,8 @@ TEST_CASE_METHOD(KeyedCluster, "a change of keys ends as soon as all members hav
 TEST_CASE_METHOD(KeyedCluster, "the answer of a newcomer does not stand in for a silent member") {
     nodes[2].shutdown();
     add("d");
-    const KeyAnswers answers = ask_about_keys(nodes[0], KeyStep::install, Bytes(16, 2)).value();
+    const KeyAnswers answers =
+        ask_about_keys(nodes[0], KeyStep::install, Bytes(16, 2), FailedMembers::left_out).value();
     REQUIRE(answers.report.answered == std::vector<std::string>{"a", "b", "d"});
     CHECK(answers.silent == std::vector<std::string>{"c"});
     CHECK_FALSE(answers.report.is_complete());
@@ -98,7 +99,8 @@ TEST_CASE_METHOD(KeyedCluster, "the agent changes the keys of the living members
     const std::size_t living = GENERATE(1U, 2U);
     for (std::size_t i = living; i < nodes.size(); ++i) nodes[i].shutdown();
     network.run_for(2min);
-    const KeyReport report = ask_about_keys(nodes[0], KeyStep::install, Bytes(16, 2)).value().report;
+    const KeyReport report =
+        ask_about_keys(nodes[0], KeyStep::install, Bytes(16, 2), FailedMembers::left_out).value().report;
     CHECK(report.is_complete());
     CHECK(report.members == living);
 }

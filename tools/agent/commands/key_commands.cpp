@@ -25,6 +25,7 @@ namespace {
 constexpr std::size_t fingerprint_digits = 16;
 
 using Keys = Wiped<std::vector<Bytes>>;
+using serf::FailedMembers;
 using serf::KeyStep;
 
 // Returns each member's answer, even if the change is incomplete.
@@ -104,13 +105,14 @@ void add_messages(const serf::KeyReport& report, Json& list) {
     }
 }
 
-// Takes `step` on all members, and returns the command's answer. Fails if the change has not
-// reached all of them, unless the client accepts a partial result.
+// Takes `step` on all members, and returns the command's answer. Fails if the change cannot
+// reach all of them, or has not, unless the client accepts a partial result.
 Result<Json> change_everywhere(CommandContext& node, KeyStep step, BytesView key, const Json& arguments) {
-    const auto answers = serf::ask_about_keys(serf_in(node), step, key);
+    const bool is_partial = arguments.value("partial", false);
+    const FailedMembers rule = is_partial ? FailedMembers::left_out : FailedMembers::forbid_changes;
+    const auto answers = serf::ask_about_keys(serf_in(node), step, key, rule);
     if (!answers) return answers.error();
     const serf::KeyReport& report = answers->report;
-    const bool is_partial = arguments.value("partial", false);
     if (node.is_in_consul) complain(one_pool_warning);
     if (!report.is_complete() && !is_partial) return incomplete(serf_in(node), report);
     Json list = complete_list(serf_in(node), report);
@@ -313,13 +315,14 @@ RpcAnswer serve_key_change(const RpcRequest& request) {
     if (request.node.is_in_consul) complain(one_pool_warning);
     const std::string text = rpc::text_of(request.body, "Key");
     if (const auto key = parse_base64(text))
-        return key_answer(serf::ask_about_keys(serf_in(request.node), step, *key));
+        return key_answer(serf::ask_about_keys(serf_in(request.node), step, *key, FailedMembers::left_out));
     return {"illegal base64 data at input byte " + std::to_string(first_wrong_byte(text)),
             rpc::to_value(serf::KeyAnswers())};
 }
 
 RpcAnswer serve_keys(const RpcRequest& request) {
-    return key_answer(serf::ask_about_keys(serf_in(request.node), KeyStep::list, {}));
+    return key_answer(
+        serf::ask_about_keys(serf_in(request.node), KeyStep::list, {}, FailedMembers::left_out));
 }
 
 // --- arguments -----------------------------------------------------------------------------------

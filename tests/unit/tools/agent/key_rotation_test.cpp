@@ -240,6 +240,30 @@ TEST_CASE("a key that the operator knows can be installed on members that do not
     CHECK_FALSE(cluster.call("keys use", {{"key", to_base64(new_key)}}).value().contains("unsaved"));
 }
 
+TEST_CASE("a step of a rotation changes nothing while a member is failed, unless it may be partial",
+          "[tools]") {
+    Cluster cluster(3);
+    REQUIRE(cluster.call("keys install", {{"key", to_base64(new_key)}}));
+    cluster.nodes[2].shutdown();
+    REQUIRE(cluster.network.run_until([&] { return cluster.live_members(0) == 2; }, 1min));
+    for (const auto& [command, key] :
+         {std::pair{"keys install", Bytes(16, 3)}, {"keys use", new_key}, {"keys remove", new_key}}) {
+        const auto changed = cluster.call(command, {{"key", to_base64(key)}});
+        REQUIRE_FALSE(changed);
+        CHECK_THAT(changed.error().message(), Catch::Contains("failed members") && Catch::EndsWith(": n2"));
+        for (const auto& keyring : cluster.keyrings)
+            CHECK(keyring->keys() == std::vector<Bytes>{old_key, new_key});
+    }
+    CHECK(cluster.call("keys", Json::object()).value().at("missing") == Json::array({"n2"}));
+
+    const Json used = cluster.call("keys use", {{"key", to_base64(new_key)}, {"partial", true}}).value();
+    CHECK(used.at("missing") == Json::array({"n2"}));
+    CHECK(cluster.keyrings[1]->keys().front() == new_key);
+    REQUIRE(cluster.nodes[0].remove_failed_node("n2"));
+    CHECK(cluster.call("keys remove", {{"key", to_base64(old_key)}}));
+    CHECK(cluster.keyrings[1]->keys() == std::vector<Bytes>{new_key});
+}
+
 TEST_CASE("a rotation resumes only with a key that a member has", "[tools]") {
     Cluster cluster(2);
     CHECK(cluster.rotation("0123456789abcdef").advance().error().code == Errc::unknown_key);

@@ -13,6 +13,7 @@
 #include <filesystem>
 #include "agent/rpc/rpc_server.hpp"
 #include "memberlist/encoding.hpp"
+#include "serf/rpc/client_connection.hpp"
 #include "serf/rpc/records.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
@@ -337,6 +338,11 @@ TEST_CASE("a client of the RPC changes no key while a member is listed as failed
     CHECK(refused.error().detail.ends_with("or are removed: other"));
     CHECK(keyring->keys().size() == 1);
     CHECK(client.list_keys()->is_complete());
+
+    // Go's client does not look for failed members, and expects the agent to leave them out.
+    const serf::rpc::Value request{{"Key", to_base64(Bytes(16, 2))}};
+    CHECK(serf::rpc::ClientConnection::of(client).call("install-key", request, true).value().error.empty());
+    CHECK(keyring->keys().size() == 2);
 }
 
 TEST_CASE("a change of keys through the RPC fails, and names who refused or was silent",
