@@ -12,7 +12,7 @@ import (
 //
 //	NODE lists MEMBER METADATA
 //	NODE drops MEMBER SERF-EVENT
-//	NODE got   MESSAGE -
+//	NODE got   MESSAGE -             (of a query: the answer of NODE has reached the sender)
 //	-    sent  PACKETS BYTES
 type observation struct {
 	at                         time.Duration
@@ -42,25 +42,37 @@ const (
 	bytesSent        measure = "bytes"
 )
 
+// These are zero unless the script has a flow or a burst.
+const (
+	worstMember            measure = "worst-member-missed-%"
+	missingAfterHalfSecond measure = "missing-after-0.5s-%"
+	missingAfterTwoSeconds measure = "missing-after-2s-%"
+	missingAfterTenSeconds measure = "missing-after-10s-%"
+	followUpTime           measure = "follow-up-s"
+)
+
 var measures = []measure{incomplete, incompleteTime, firstDetection, detectionTime, leaveTime, updateTime,
-	partialMessages, missedDeliveries, falseDeaths, bystanderDeaths, failedLeaves, merged, packetsSent, bytesSent}
+	partialMessages, missedDeliveries, worstMember, missingAfterHalfSecond, missingAfterTwoSeconds,
+	missingAfterTenSeconds, followUpTime, falseDeaths, bystanderDeaths, failedLeaves, merged, packetsSent, bytesSent}
 
 // These are not judged. They count the occasions for which README.md accepts a cost.
 const (
-	meetings        measure = "meeting"
-	topicReceivers  measure = "topic-receiver"
-	lonelyTime      measure = "lonely-second"
-	missingTime     measure = "missing-second"
-	troubledTime    measure = "troubled-second"
-	blockedMeetings measure = "blocked-meeting"
-	loneRestarts    measure = "lone-restart"
-	unknownSenders  measure = "unknown-sender"
-	doubtfulJoins   measure = "doubtful-join"
-	leaves          measure = "leave"
+	meetings             measure = "meeting"
+	topicReceivers       measure = "topic-receiver"
+	lonelyTime           measure = "lonely-second"
+	missingTime          measure = "missing-second"
+	troubledTime         measure = "troubled-second"
+	blockedMeetings      measure = "blocked-meeting"
+	loneRestarts         measure = "lone-restart"
+	unknownSenders       measure = "unknown-sender"
+	doubtfulJoins        measure = "doubtful-join"
+	leaves               measure = "leave"
+	loadedPackets        measure = "loaded-packet"
+	unrepeatedBroadcasts measure = "unrepeated-broadcast"
 )
 
 var everything = slices.Concat(measures, []measure{meetings, topicReceivers, lonelyTime, missingTime,
-	troubledTime, blockedMeetings, loneRestarts, unknownSenders, doubtfulJoins, leaves})
+	troubledTime, blockedMeetings, loneRestarts, unknownSenders, doubtfulJoins, leaves, loadedPackets, unrepeatedBroadcasts})
 
 // The figures of one run. NaN means that the run cannot tell.
 type figures map[measure]float64
@@ -76,7 +88,7 @@ type process struct {
 	wasUpdated          bool   // in this life or an earlier one
 	isOrphan            bool   // it was restarted, and has not joined or listed anybody
 	list                map[string]entry
-	got                 map[string]bool
+	got                 map[string]time.Duration // when each message first arrived
 }
 
 type entry struct {
@@ -89,15 +101,16 @@ type referee struct {
 	now          time.Duration
 	processes    []*process      // the latest of each name, in the order of their starts
 	cutOff       map[string]bool // by address
-	audiences    map[string][]*process
+	sendings     []sending
 	figures      figures
 	network      quality
 	hasLossyLink bool
 	wasSplit     bool
+	passesOn     bool
 }
 
 func measureRun(p plan, seen []observation) figures {
-	r := referee{cutOff: map[string]bool{}, audiences: map[string][]*process{}, figures: figures{}}
+	r := referee{cutOff: map[string]bool{}, figures: figures{}, passesOn: p.passesOn}
 	for _, s := range p.steps {
 		if s.verb == "measure" {
 			r.now = s.at // earlier times are discarded, and take long to add up in a large cluster
@@ -132,7 +145,7 @@ func (r *referee) onStep(s step) {
 	switch p := r.named(s.node); s.verb {
 	case "start":
 		next := &process{name: s.node, address: s.arg, meta: firstMeta, cluster: s.node, key: s.key,
-			list: map[string]entry{}, got: map[string]bool{}}
+			list: map[string]entry{}, got: map[string]time.Duration{}}
 		if p != nil {
 			next.cluster, next.wasAway, next.wasUpdated = p.cluster, true, p.wasUpdated
 			next.isOrphan = true
@@ -151,18 +164,8 @@ func (r *referee) onStep(s step) {
 		r.hasLossyLink = true
 	case "join":
 		r.onJoin(p, r.named(s.arg))
-	case "broadcast", "topic", "event":
-		for _, other := range r.processes {
-			if r.arePeers(p, other) {
-				r.audiences[s.arg] = append(r.audiences[s.arg], other)
-				if _, isKnown := other.list[p.name]; !isKnown && s.verb == "topic" {
-					r.figures[unknownSenders]++
-				}
-			}
-		}
-		if s.verb == "topic" {
-			r.figures[topicReceivers] += float64(len(r.processes))
-		}
+	case "broadcast", "topic", "event", "query":
+		r.onSend(p, s)
 	case "update":
 		p.meta, p.wasUpdated = s.arg, true
 	case "crash", "leave":
@@ -180,7 +183,28 @@ func (r *referee) onStep(s step) {
 		clear(r.cutOff)
 	case "measure":
 		clear(r.figures)
-		clear(r.audiences)
+		r.sendings = nil
+	}
+}
+
+func (r *referee) onSend(p *process, s step) {
+	var audience []*process
+	for _, other := range r.processes {
+		if r.arePeers(p, other) {
+			audience = append(audience, other)
+			if _, isKnown := other.list[p.name]; !isKnown && s.verb == "topic" {
+				r.figures[unknownSenders]++
+			}
+		}
+	}
+	if len(audience) > 0 {
+		r.sendings = append(r.sendings, sending{s, audience})
+	}
+	if s.verb == "topic" {
+		r.figures[topicReceivers] += float64(len(r.processes))
+	}
+	if s.verb == "broadcast" && !r.passesOn {
+		r.figures[unrepeatedBroadcasts]++
 	}
 }
 
@@ -248,7 +272,9 @@ func (r *referee) onObservation(o observation) {
 		subject.isDetected = subject.end != ""
 		delete(p.list, o.subject)
 	case "got":
-		p.got[o.subject] = true
+		if _, isRepeat := p.got[o.subject]; !isRepeat {
+			p.got[o.subject] = o.at
+		}
 	case "sent":
 		r.figures[packetsSent] = must(strconv.ParseFloat(o.subject, 64))
 		r.figures[bytesSent] = must(strconv.ParseFloat(o.value, 64))
@@ -301,25 +327,5 @@ func (r *referee) advance(to time.Duration) {
 			r.figures[m] += rate * (to - r.now).Seconds()
 		}
 		r.now = to
-	}
-}
-
-func (r *referee) countDeliveries() {
-	var due, missed, partial float64
-	for message, audience := range r.audiences {
-		missedBefore := missed
-		for _, p := range audience {
-			if p.end == "" {
-				due++
-				if !p.got[message] {
-					missed++
-				}
-			}
-		}
-		partial += min(1, missed-missedBefore)
-	}
-	if due > 0 {
-		r.figures[partialMessages] = 100 * partial / float64(len(r.audiences))
-		r.figures[missedDeliveries] = 100 * missed / due
 	}
 }

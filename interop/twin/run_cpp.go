@@ -17,10 +17,11 @@ func cppRunner(program string) runner {
 	input, output := must(command.StdinPipe()), bufio.NewScanner(must(command.StdoutPipe()))
 	check(command.Start())
 	return func(p plan) (all []observation) {
-		text := fmt.Appendln(nil, p.seed, p.timing, p.serf, p.compression, p.isOwnCluster, p.lacksTCPPings)
+		text := fmt.Appendln(nil, p.seed, p.timing, p.serf, p.compression, p.isOwnCluster, p.lacksTCPPings,
+			p.passesOn, p.queueMultiplier)
 		for _, s := range p.steps {
-			text = fmt.Appendf(text, "%d %s %s %s %d %d %g %d %d %s\n",
-				s.at, s.verb, s.node, s.arg, s.link.delay, s.link.jitter, s.link.loss,
+			text = fmt.Appendf(text, "%d %s %s %s %q %d %d %g %d %d %s\n",
+				s.at, s.verb, s.node, s.arg, s.payload, s.link.delay, s.link.jitter, s.link.loss,
 				s.key, len(s.seeds), strings.Join(s.seeds, " "))
 		}
 		must(input.Write(text))

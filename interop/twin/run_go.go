@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"log"
@@ -71,9 +72,11 @@ func (c *cluster) perform(s step) {
 	case "join":
 		n.calls.Go(func() { n.join([]string{s.arg}, true) })
 	case "broadcast", "topic":
-		n.NotifyMsg([]byte(s.arg))
+		n.gossip(s.text())
 	case "event":
-		check(n.serf.UserEvent(s.arg, nil, false))
+		check(n.serf.UserEvent(s.arg, []byte(s.payload), false))
+	case "query":
+		go n.followAnswers(s.arg, must(n.serf.Query(s.arg, []byte(s.payload), nil)))
 	case "update":
 		n.calls.Go(func() { n.update(s.arg) })
 	case "leave":
@@ -152,7 +155,7 @@ func startNode(c *cluster, start step) *node {
 	config.Logger = log.New(io.Discard, "", 0)
 	if !c.serf {
 		n.meta.Store(firstMeta)
-		n.queue.RetransmitMult = config.RetransmitMult
+		n.queue.RetransmitMult = cmp.Or(c.queueMultiplier, config.RetransmitMult)
 		n.queue.NumNodes = func() int { return int(n.members.Load()) }
 		config.Delegate, config.Events = n, n
 		n.list = must(memberlist.Create(config))
@@ -258,6 +261,8 @@ func (n *node) followSerf() {
 		switch event := event.(type) {
 		case serf.UserEvent:
 			n.observe("got", event.Name, "-")
+		case *serf.Query:
+			event.Respond(nil) // an answer that fails counts as missed
 		case serf.MemberEvent:
 			for _, member := range event.Members {
 				if event.Type == serf.EventMemberJoin || event.Type == serf.EventMemberUpdate {
@@ -270,11 +275,27 @@ func (n *node) followSerf() {
 	}
 }
 
-// NotifyMsg passes each new message on.
+func (n *node) followAnswers(query string, response *serf.QueryResponse) {
+	for answer := range response.ResponseCh() {
+		if !n.host.isDown.Load() {
+			n.cluster.observe(answer.From, "got", query, "-")
+		}
+	}
+}
+
+func (n *node) gossip(text string) {
+	n.seen.Store(nameIn(text), true)
+	n.queue.QueueBroadcast(message(text))
+}
+
 func (n *node) NotifyMsg(data []byte) {
-	if _, isOld := n.seen.LoadOrStore(string(data), true); !isOld {
-		n.observe("got", string(data), "-")
-		n.queue.QueueBroadcast(message(data))
+	text := string(data)
+	if _, isOld := n.seen.LoadOrStore(nameIn(text), true); isOld {
+		return
+	}
+	n.observe("got", nameIn(text), "-")
+	if n.cluster.passesOn {
+		n.gossip(text)
 	}
 }
 

@@ -29,7 +29,9 @@ type step struct {
 	at              time.Duration
 	verb, node, arg string
 	link            quality
-	setup           // of the node
+	setup                  // of the node
+	payload         string // of a message, whose name is `arg`
+	isOfLoad        bool   // the message belongs to a flow or a burst
 }
 
 // A setup has the settings in which the nodes of a script may differ.
@@ -47,6 +49,8 @@ type plan struct {
 	serf, compression bool
 	isOwnCluster      bool
 	lacksTCPPings     bool
+	passesOn          bool // receivers queue a delegate's broadcast that is new to them
+	queueMultiplier   int  // of the delegates' queues; 0: that of the timing
 	steps             []step
 	runs              int
 	goals             []goal
@@ -54,20 +58,21 @@ type plan struct {
 
 type planner struct {
 	plan
-	random    *rand.Rand
-	now       time.Duration
-	link      quality
-	names     []string
-	addresses map[string]string
-	running   map[string]bool
-	next      setup // for new nodes
-	setups    map[string]setup
-	err       error
+	random       *rand.Rand
+	now          time.Duration
+	link         quality
+	names        []string
+	addresses    map[string]string
+	running      map[string]bool
+	next         setup // for new nodes
+	setups       map[string]setup
+	payloadBytes int // of the next messages
+	err          error
 }
 
 func (s script) plan(seed uint64) (plan, error) {
 	p := planner{
-		plan:      plan{seed: seed, timing: "lan", compression: true, runs: 100},
+		plan:      plan{seed: seed, timing: "lan", compression: true, passesOn: true, runs: 100},
 		random:    rand.New(rand.NewPCG(seed, 0)),
 		link:      quality{delay: time.Millisecond},
 		addresses: map[string]string{},
@@ -129,7 +134,7 @@ func (p *planner) statement(w []string) {
 			}
 		}
 	default:
-		p.require(p.nodeStatement(w) || p.networkStatement(w), "unknown statement")
+		p.require(p.nodeStatement(w) || p.messageStatement(w) || p.networkStatement(w), "unknown statement")
 	}
 }
 
@@ -158,11 +163,8 @@ func (p *planner) nodeStatement(w []string) bool {
 		for _, name := range p.known(w[1]) {
 			p.join(name, w[2])
 		}
-	case matches(w, "broadcast _"), matches(w, "topic _"), matches(w, "event _"):
-		p.require(p.serf == (w[0] == "event"), "Serf sends events, and only Serf does")
-		fallthrough
 	case matches(w, "update _"):
-		p.call(w[0], w[1], fmt.Sprint("m", len(p.steps)))
+		p.call(w[0], w[1], p.freshWord())
 	case matches(w, "leave _"), matches(w, "crash _"):
 		p.call(w[0], w[1], "-")
 		p.running[w[1]] = false
@@ -207,8 +209,11 @@ func nodeName(index int) string {
 }
 
 func (p *planner) add(verb, node, arg string) {
-	p.steps = append(p.steps, step{p.now, verb, node, arg, p.link, p.setups[node]})
+	p.steps = append(p.steps, step{at: p.now, verb: verb, node: node, arg: arg, link: p.link, setup: p.setups[node]})
 }
+
+// freshWord returns a name for the next step's message or metadata, which no other step has.
+func (p *planner) freshWord() string { return fmt.Sprint("m", len(p.steps)) }
 
 func (p *planner) call(verb, node, arg string) {
 	p.require(p.running[node], node+" is not running")
@@ -239,9 +244,10 @@ func (p *planner) start(name, address string) {
 }
 
 func (p *planner) lose(senders, receivers []string, share float64) {
+	link := quality{p.link.delay, p.link.jitter, share}
 	for _, from := range senders {
 		for _, to := range receivers {
-			p.steps = append(p.steps, step{p.now, "link", from, to, quality{p.link.delay, p.link.jitter, share}, setup{}})
+			p.steps = append(p.steps, step{at: p.now, verb: "link", node: from, arg: to, link: link})
 		}
 	}
 }

@@ -107,7 +107,8 @@ func TestOnlyValidScriptsGiveAPlan(t *testing.T) {
 		}
 	}
 	for _, line := range []string{"dance", "crash z", "start a", "event a", "loss 101%", "run -1s", "expect luck at most 1",
-		"key 0", "seeds z", "own-cluster", "nodes 249", "start A"} {
+		"key 0", "seeds z", "own-cluster", "nodes 249", "start A", "query a", "payload 451", "burst update a 5",
+		"burst broadcast z 5", "burst broadcast a 0", "flow broadcast a 5 for 1s", "flow broadcast a 5/s for 0s"} {
 		if _, err := (script{text: "nodes 2\n" + line}).plan(1); err == nil {
 			t.Errorf("'%s' is accepted", line)
 		}

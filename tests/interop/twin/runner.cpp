@@ -1,6 +1,7 @@
 // twin-runner: performs the plans of interop/twin on this library, through its public API only.
 // Reads plans from standard input, and answers each with what the nodes saw. It judges nothing.
 // interop/twin/run_cpp.go has the format, and run_go.go does the same with Go's code.
+#include <iomanip>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -32,11 +33,13 @@ struct Settings {
     bool compresses = false;
     bool is_own_cluster = false;
     bool lacks_tcp_pings = false;
+    bool passes_on = false;
+    std::uint32_t queue_multiplier = 0;  // 0: that of the timing
 };
 
 struct Step {
     Duration at{};
-    std::string verb, node, arg;
+    std::string verb, node, arg, payload;
     testing::LinkQuality link;
     unsigned key = 0;  // the value of each of its bytes; 0: none
     std::vector<std::string> seeds;
@@ -50,7 +53,7 @@ Step read_step() {
     };
     Step step;
     step.at = read_duration();
-    std::cin >> step.verb >> step.node >> step.arg;
+    std::cin >> step.verb >> step.node >> step.arg >> std::quoted(step.payload);
     step.link.delay = read_duration();
     step.link.jitter = read_duration();
     std::size_t seeds = 0;
@@ -65,6 +68,20 @@ T must(Result<T> result) {
     if (!result) throw std::runtime_error(result.error().message());
     if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
+
+// A message that the node refuses is no fault of the script. It counts as missed.
+template <class T>
+void must_send_or_refuse(Result<T> result) {
+    if (!result && result.error().code != Errc::limit_exceeded && result.error().code != Errc::not_ready)
+        must(std::move(result));
+}
+
+// What a broadcast carries. Unlike an event, it has no field for its name.
+std::string text_of(const Step& step) {
+    return step.payload.empty() ? step.arg : step.arg + ' ' + step.payload;
+}
+
+std::string_view name_in(std::string_view text) { return text.substr(0, text.find(' ')); }
 
 // The network shows only packets, so the bytes on streams come from the nodes' metrics.
 struct Traffic final : MetricsSink {
@@ -118,10 +135,12 @@ public:
         }
         Config config = node_config(start);
         config.metadata = to_bytes(first_meta);
-        config.delegate = gossip_ = std::make_shared<Gossip>(config.retransmit_mult);
+        const std::uint32_t multiplier = world.settings.queue_multiplier;
+        gossip_ = std::make_shared<Gossip>(multiplier != 0 ? multiplier : config.retransmit_mult);
+        config.delegate = gossip_;
         config.on_event = [this](const EventRecord& record) { on_event(record.event); };
         config.on_message[topic] = [this](const TopicMessage& message) {
-            observe("got", as_text(message.payload));
+            observe("got", name_in(as_text(message.payload)));
         };
         list_ = must(world.network.create(std::move(config)));
     }
@@ -161,15 +180,16 @@ private:
 
     void perform_on(serf::Serf& node, const Step& step) {
         if (step.verb == "join") node.start_join({step.arg}, no_timeout, ignore_result);
-        if (step.verb == "event") must(node.user_event(step.arg, {}, false));
+        if (step.verb == "event") must_send_or_refuse(node.user_event(step.arg, as_bytes(step.payload)));
+        if (step.verb == "query") ask(node, step);
         if (step.verb == "update") node.start_set_tags({{"v", step.arg}}, ignore_result);
         if (step.verb == "leave") node.start_leave([this](std::error_code) { stop(); });
     }
 
     void perform_on(Memberlist& node, const Step& step) {
         if (step.verb == "join") node.start_join({step.arg}, no_timeout, ignore_result);
-        if (step.verb == "broadcast") pass_on(step.arg);
-        if (step.verb == "topic") must(node.broadcast(topic, step.arg));
+        if (step.verb == "broadcast") gossip(text_of(step));
+        if (step.verb == "topic") must_send_or_refuse(node.broadcast(topic, text_of(step)));
         if (step.verb == "update") node.start_set_metadata(to_bytes(step.arg), gossip_timeout, ignore_result);
         if (step.verb == "leave") node.start_leave(gossip_timeout, [this](std::error_code) { stop(); });
     }
@@ -180,10 +200,23 @@ private:
         if (list_) list_->shutdown();
     }
 
-    void pass_on(std::string_view message) {
-        if (!seen_.emplace(message).second) return;
-        observe("got", message);
-        must(gossip_->queue.queue_unique(as_bytes(message)));
+    void ask(serf::Serf& node, const Step& step) {
+        const auto on_reply = [this, query = step.arg](const serf::QueryReply& reply) {
+            if (reply.kind == serf::QueryReply::Kind::answer && !is_stopped_)
+                world_.observe(reply.from, "got", query, "-");
+        };
+        must_send_or_refuse(node.start_query(step.arg, as_bytes(step.payload), {}, on_reply));
+    }
+
+    void gossip(std::string_view text) {
+        seen_.emplace(name_in(text));
+        must(gossip_->queue.queue_unique(as_bytes(text)));
+    }
+
+    void on_broadcast(std::string_view text) {
+        if (!seen_.emplace(name_in(text)).second) return;
+        observe("got", name_in(text));
+        if (world_.settings.passes_on) gossip(text);
     }
 
     void on_event(const Event& event) {
@@ -196,12 +229,14 @@ private:
             --gossip_->members;
             observe("drops", left->node.name);
         } else if (const auto* message = std::get_if<UserMessage>(&event)) {
-            pass_on(as_text(message->payload));
+            on_broadcast(as_text(message->payload));
         }
     }
 
     void on_serf_event(const serf::Event& event) {
         if (const auto* user = std::get_if<serf::UserEvent>(&event)) observe("got", user->name);
+        // An answer that fails counts as missed.
+        if (const auto* query = std::get_if<serf::Query>(&event)) ignore_result(serf_->respond(*query, {}));
         const auto* changed = std::get_if<serf::MemberEvent>(&event);
         if (changed == nullptr) return;
         for (const serf::Member& member : changed->members) {
@@ -274,7 +309,8 @@ std::string run(const Settings& settings) {
 int main() try {
     std::cin >> std::boolalpha;
     for (Settings next; std::cin >> next.seed >> next.timing >> next.has_serf >> next.compresses >>
-                        next.is_own_cluster >> next.lacks_tcp_pings;)
+                        next.is_own_cluster >> next.lacks_tcp_pings >> next.passes_on >>
+                        next.queue_multiplier;)
         std::cout << run(next) << "done\n" << std::flush;
     return 0;
 } catch (const std::exception& error) {
