@@ -1,4 +1,4 @@
-// AimedMessages: remembers which messages our successor in the gossip ring has got from us.
+// AimedMessages: remembers which messages a member has got: our successor in the ring, or we.
 //
 // Messages are identified by their bytes, because the application's messages have no id. A short
 // hash of each overwrites the one in its slot. So a few are forgotten early, which costs only a
@@ -19,11 +19,12 @@ class AimedMessages {
 public:
     // Records that `successor` gets `message`, and returns false if that was recorded already.
     bool add(MemberId successor, BytesView message) {
-        const std::uint64_t hash =
-            siphash::hash<1, 3>({salt_, static_cast<std::uint64_t>(successor)}, as_text(message));
-        const auto digest = static_cast<Digest>(hash >> 48);
-        Digest& slot = many_.empty() ? few_[hash % few_slots] : many_[hash % many_slots];
-        return std::exchange(slot, digest) != digest;
+        const std::uint64_t hash = hash_of(successor, message);
+        return std::exchange(slot_of(hash), digest_of(hash)) != digest_of(hash);
+    }
+    bool contains(MemberId member, BytesView message) {
+        const std::uint64_t hash = hash_of(member, message);
+        return slot_of(hash) == digest_of(hash);
     }
 
     // Makes room for the tens of thousands of messages of a backlog, until the next clear().
@@ -43,6 +44,14 @@ private:
     using Digest = std::uint16_t;
     static constexpr std::size_t few_slots = 1'024;
     static constexpr std::size_t many_slots = 64 * few_slots;
+
+    std::uint64_t hash_of(MemberId member, BytesView message) const {
+        return siphash::hash<1, 3>({salt_, static_cast<std::uint64_t>(member)}, as_text(message));
+    }
+    static Digest digest_of(std::uint64_t hash) { return static_cast<Digest>(hash >> 48); }
+    Digest& slot_of(std::uint64_t hash) {
+        return many_.empty() ? few_[hash % few_slots] : many_[hash % many_slots];
+    }
 
     std::array<Digest, few_slots> few_{};
     std::vector<Digest> many_;  // replaces `few_`, unless it is empty

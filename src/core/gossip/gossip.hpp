@@ -27,6 +27,11 @@ public:
     // Call it when nothing is queued. Forgets which messages our successor in the ring has got, so
     // that the same bytes count as a new message if the application sends them again.
     void on_idle() { aimed_.clear(); }
+    // Call it with each user message from a packet, so that gossip recognizes those that we repeat.
+    void on_user_message(BytesView payload) {
+        if (context_.policy.user_messages_follow_ring && payload.size() < context_.budget.packet_bytes())
+            heard_.add(context_.self, payload);
+    }
     bool may_have_some() const {
         Delegate* const delegate = context_.questions.delegate;
         return context_.broadcasts.size() > 0 || (delegate != nullptr && delegate->needs_gossip_rounds());
@@ -108,6 +113,7 @@ private:
     std::size_t answers_ = 0;       // answers sent since begin_answers()
     std::uint32_t piggybacks_ = 0;  // packets that have carried gossip since the last tick
     AimedMessages aimed_;
+    AimedMessages heard_;              // the payloads of the user messages that we have received
     Effects taken_;                    // scratch: the messages taken for one gossip packet
     std::vector<BytesView> messages_;  // scratch: views of the messages to send
     std::vector<BytesView> fresh_;     // scratch: the messages new to our successor
