@@ -51,9 +51,9 @@ struct MEMBERLIST_API Config {
     /// Whether joining the seeds (`node.seeds`), or being found by a cluster, also reports user
     /// events that were sent before. Serf::join() has a parameter for this. Go: -replay.
     ///
-    /// Even without this setting, a node that returns with its snapshot catches up, unless it had
-    /// left and does not rejoin. It can miss events: members keep only the latest 512, and a
-    /// snapshot has only the time of the newest event that the node had.
+    /// Even without this setting, a node that returns with its snapshot and its name catches up,
+    /// unless it had left and does not rejoin. It can miss events: members keep only the latest
+    /// 512, and a snapshot has only the time of the newest event that the node had.
     bool replays_events = false;
     /// Collects events for this long and then reports only the last one about each member, and the
     /// last user event of each name. A member that joins and changes its tags gets both events.

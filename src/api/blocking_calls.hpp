@@ -40,9 +40,10 @@ Result<endpoint::Finish> wait_for_owner(RunningNode& node, OwnerRequests::Argume
 // Whether the node is sure to run while the calling thread waits for it.
 bool runs_while_caller_waits(const RunningNode& node);
 
-// For the end of the last Memberlist: gives the node's queued posts and broadcasts up to two
-// seconds to go out, unless nothing could run the node meanwhile.
-void wait_for_posts(RunningNode& node) noexcept;
+// For a node that is about to stop: calls `start`, and waits for what it begins for up to
+// `patience`. Fails at once if nothing could run the node meanwhile.
+Result<void> wait_before_stop(RunningNode& node, Duration patience,
+                              FunctionRef<void(RunningNode::Done)> start) noexcept;
 
 // The `alternative` text for wait_for() if its caller does not know which blocking function of
 // Memberlist was called.

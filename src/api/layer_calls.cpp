@@ -1,5 +1,7 @@
 #include "base/seams/layer_calls.hpp"
 
+#include <new>
+
 #include "api/blocking_calls.hpp"
 #include "api/running_node.hpp"
 #include "base/deadline.hpp"
@@ -70,6 +72,31 @@ OpId start_join_for_layer(const Memberlist& node, std::vector<std::string> seeds
 
 void start_leave_for_layer(const Memberlist& node, Duration timeout, Completion<> done) {
     api::RunningNode::of(node).leave({}, timeout, api::without_value(std::move(done)), /*is_for_layer=*/true);
+}
+
+void start_sharing(const Memberlist& node, Duration timeout, std::size_t members_max,
+                   std::function<void(Reach)> done) {
+    static constexpr Reach nobody{.reached = 0, .missed = 1};
+    try {
+        api::RunningNode::of(node).begin({}, endpoint::ShareState{timeout, members_max},
+                                         [done](std::error_code error, const endpoint::Finish& finish) {
+                                             if (error != Errc::shutting_down)
+                                                 done(error ? nobody : finish.reach);
+                                         });
+    } catch (const std::bad_alloc&) {
+        done(nobody);  // or the layer would wait for good
+    }
+}
+
+Result<void> wait_before_stop(const Memberlist& node, Duration patience, std::function<void(OpId)> start) {
+    return api::wait_before_stop(api::RunningNode::of(node), patience, [&](api::RunningNode::Done done) {
+        const auto begin = [start](OpId id) {
+            start(id);
+            return Result<void>();
+        };
+        open_operation(node, {}, no_timeout, begin,
+                       [done = std::move(done)](std::error_code error) mutable { done(error, {}); });
+    });
 }
 
 void report_in_turn(const Memberlist& node, std::size_t bytes, std::function<void()> report) {

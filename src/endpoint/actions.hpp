@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/clear_reused.hpp"
+#include "base/seams/upper_layer.hpp"
 #include "base/strong_id.hpp"
 #include "core/state/effects.hpp"
 #include "endpoint/seed.hpp"
@@ -77,6 +78,7 @@ struct Finish {
     Duration round_trip{};  // only for a ping
     JoinSummary join{};     // only for a join
     Bytes reply{};          // only for a request
+    Reach reach{};          // only for a round of sharing
 };
 
 // A stream that stays open for many messages (KeptStream) has brought a message, or has ended. The

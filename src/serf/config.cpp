@@ -2,7 +2,6 @@
 
 #include "base/advice.hpp"
 #include "serf/core/codec.hpp"
-#include "serf/core_config.hpp"
 #include "serf/settings.hpp"
 
 namespace memberlist::serf {

@@ -43,7 +43,7 @@ check "SIGTERM can stop without a leave" TERM failed --leave-on-terminate false
 check "SIGINT can stop without a leave" INT failed --leave-on-interrupt false
 check "the command always leaves" command left --leave-on-terminate false --leave-on-interrupt false
 
-# Without rounds of gossip, the last of these events still wait at the stop.
+# Without rounds of gossip, these events are still unsent at the stop.
 if [[ "$2" == serf ]]; then
     start watcher "$program" --name watcher "${common[@]}" --suspicion-mult 100
     start agent "$program" --name agent "${common[@]}" --join "${address[watcher]}" --control "$dir/agent.sock" \

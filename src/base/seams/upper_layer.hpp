@@ -5,6 +5,7 @@
 // Not a public interface. The functions are exported only because Serf is a library of its own.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -17,6 +18,7 @@
 #include "memberlist/bytes.hpp"
 #include "memberlist/completion.hpp"
 #include "memberlist/export.hpp"
+#include "memberlist/operation.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
 
@@ -74,6 +76,14 @@ inline constexpr LayerPolicy serf_policy{.user_messages_follow_ring = false,
                                          .state_explains_leaves = true,
                                          .user_messages_may_wait = false};
 
+// How far the layer's state has come in a round of start_sharing().
+struct Reach {
+    std::size_t reached = 0;  ///< The members that have merged it.
+    std::size_t missed = 0;   ///< All other members, also those that were not asked.
+
+    bool is_half() const { return reached >= missed; }
+};
+
 // A member that this node knew before its restart.
 struct PreviousMember {
     std::string name;
@@ -99,6 +109,11 @@ struct LayerConfig {
 
 // Call it at most once. Does not block.
 MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
+
+// Gives the layer's state to up to `members_max` members (core/sync/state_sharing.hpp), and merges
+// theirs. Calls `done` within `timeout`, unless the node stops first. Does not block.
+MEMBERLIST_API void start_sharing(const Memberlist& node, Duration timeout, std::size_t members_max,
+                                  std::function<void(Reach)> done);
 
 // Special times for a TurnTaker's next call: "at once" and "never". They compare as the earliest
 // and the latest time, so that the time of the next call is simply the minimum of all deadlines.
@@ -132,6 +147,14 @@ MEMBERLIST_API std::shared_ptr<Turns> schedule_turns(const Memberlist& node, Tur
 // later or never, so the operation must not refer to the caller's stack.
 MEMBERLIST_API Result<void> block_with_timeout(const Memberlist& node,
                                                FunctionRef<Duration(Completion<>)> start);
+
+// How long the end of a node's last handle waits for what the application has sent.
+inline constexpr Duration destructor_patience = std::chrono::seconds(2);
+
+// For a node that is about to stop: opens an operation as open_operation() does, and waits for it
+// for up to `patience`. Fails at once if nothing could run the node meanwhile.
+MEMBERLIST_API Result<void> wait_before_stop(const Memberlist& node, Duration patience,
+                                             std::function<void(OpId)> start);
 
 // Whether the node runs on virtual time, where no other thread may take part.
 MEMBERLIST_API bool is_in_test_network(const Memberlist& node);

@@ -110,6 +110,17 @@ bool Core::decode(BytesView message, const Handle& handle) {
     return false;
 }
 
+std::vector<Bytes> Core::broadcasts(TimePoint now, std::size_t overhead, std::size_t limit) {
+    release_events(now);
+    // Go warns at the same depth, and as often (serf.go checkQueueDepth).
+    const std::size_t depth = context_.broadcasts.events() + context_.broadcasts.queries() + outbox_.unsent();
+    if (depth >= 128 && backlog_warnings_.take(now))
+        context_.log(LogLevel::warn, "a backlog of " + std::to_string(depth) + " events and queries waits");
+    std::vector<Bytes> messages = context_.broadcasts.take(overhead, limit, context_.members.size());
+    for (const Bytes& message : messages) outbox_.on_gossiped(message);
+    return messages;
+}
+
 // Relays an answer to the member that asked. Go relays any message to any address. We relay only
 // answers, and only to members: a packet of nested relays could keep the cluster busy.
 void Core::relay(TimePoint now, BytesView message) {
@@ -128,7 +139,6 @@ void Core::relay(TimePoint now, BytesView message) {
 }
 
 void Core::on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) {
-    events_.unconfirmed().on_answer();
     const auto theirs = decode_coordinate(payload);
     MemberRecord* const record = context_.members.find(peer.name);
     if (!theirs || record == nullptr) return;
@@ -356,8 +366,10 @@ std::string Core::snapshot() const {
 std::string Core::next_snapshot_part(std::string& last) const {
     constexpr std::size_t members_per_part = 1'000;
     std::string text = last.empty() ? context_.previous.lines() : std::string();
-    const auto members = context_.members.after(last, members_per_part);
-    for (const KnownMember& member : members) {
+    auto members = context_.members.after(last, members_per_part);
+    for (KnownMember& member : members) {
+        // Our own line shows whose snapshot this is, also after a leave.
+        if (context_.is_self(member.name)) member.status = MemberStatus::alive;
         if (member.status != MemberStatus::left && fits_snapshot(member))
             text += snapshot_line(member) + '\n';
     }

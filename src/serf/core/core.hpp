@@ -68,15 +68,11 @@ public:
     Bytes metadata(std::size_t limit);
     Bytes state() const { return exchange_.encode(); }
     void merge_state(TimePoint now, BytesView state, OldEvents old_events) {
-        outbox_.before_merge(state);
         exchange_.merge(now, state, old_events);
         note_if_rejoined(now);
         leave_.on_state_exchanged();
     }
-    std::vector<Bytes> broadcasts(TimePoint now, std::size_t overhead, std::size_t limit) {
-        release_events(now);
-        return context_.broadcasts.take(overhead, limit, context_.members.size());
-    }
+    std::vector<Bytes> broadcasts(TimePoint now, std::size_t overhead, std::size_t limit);
     bool has_given_up(std::string_view name) const { return membership_.has_given_up(name); }
     Bytes acknowledgement() const { return encode_coordinate(coordinates_.ours()); }
 
@@ -99,12 +95,16 @@ public:
         release_events(now);
         return intent;
     }
-    // For a node that stops without a leave; see EventOutbox.
-    void release_for_hand_over(TimePoint now) { outbox_.release_for_hand_over(now); }
-    bool is_handing_over() const { return outbox_.is_handing_over(); }
-    void on_handed_over(LamportTime clock) { outbox_.on_handed_over(clock); }
-    // See EventOutbox::add().
+    // Our own user events; EventOutbox explains these.
     Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
+    void on_shared(TimePoint now, Reach reach) {
+        outbox_.on_shared(now, reach);
+        release_events(now);
+    }
+    void hand_over(TimePoint now, OpId operation) {
+        outbox_.hand_over(operation);
+        release_events(now);
+    }
     // Starts a query. The output DeliverReply follows for each reply, and finally with
     // QueryReply::Kind::end.
     Result<StartedQuery> ask(TimePoint now, std::string_view name, BytesView payload,
@@ -185,6 +185,7 @@ private:
     Coordinates coordinates_;
     SnapshotClocks noted_clocks_;
     TimePoint next_clock_note_{};
+    RateLimit backlog_warnings_{1, std::chrono::seconds(30)};
 };
 
 }  // namespace memberlist::serf

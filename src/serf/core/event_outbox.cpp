@@ -1,31 +1,37 @@
 #include "serf/core/event_outbox.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/advice.hpp"
+#include "base/assert.hpp"
 #include "serf/core/codec.hpp"
-#include "serf/core/state_codec.hpp"
 
 namespace memberlist::serf {
 
 namespace {
 
-// An unconfirmed event is gossiped once more when it is this far behind the clock, which is shortly
-// before the members would ignore it.
-constexpr LamportTime overdue_lag = CoreLimits::history_slots * 3 / 4;
-// We pause after this many events without an answer, because failure detection takes longer than
-// gossip needs for 512 events. With the events that were under way when the silence began, they
-// stay below `overdue_lag`, so that none is repeated into the same silence.
-constexpr std::size_t sent_into_silence_max = overdue_lag / 2;
-// In a full outbox, an event that has been kept for this long makes room. The last survivor can
-// thus send faster than gossip could, while a burst is refused instead of lost.
-constexpr Duration kept_at_least = std::chrono::minutes(1);
+// A batch must fit into our state. The margin is for what other members send meanwhile.
+constexpr LamportTime batch_times_max = CoreLimits::history_slots - 8;
+// Fewer events are not worth a round. So however many members send, only a few of them share.
+constexpr std::size_t shared_events_min = CoreLimits::history_slots / 4;
+// A round costs a stream to each member. At a stop, it goes to fewer, in a cluster of any size.
+constexpr std::size_t sharing_members_max = 64;
+constexpr std::size_t heirs_max = 16;
+constexpr Duration round_timeout = std::chrono::seconds(2);  // TCP repeats a lost dial after one
+// If events wait for longer without a break, they come faster than we can share them.
+constexpr Duration longest_hold = std::chrono::seconds(3);
+// After that, or after a round that has failed, gossip alone carries our events for this long.
+constexpr Duration sharing_pause = std::chrono::minutes(1);
+constexpr Duration quiet_after_burst = std::chrono::milliseconds(100);
 
 // The error has Go Serf's wording, because clients of Serf's RPC look for that text.
 Error too_large(const char* event, std::size_t bytes_max, const char* when) {
     return {Errc::message_too_large, std::string(event) + ' ' + user_event_size_exceeded + ' ' +
                                          std::to_string(bytes_max) + " bytes " + when + " encoding"};
 }
+
+Error too_fast(const std::string& cause) { return {Errc::limit_exceeded, cause + "; send more slowly"}; }
 
 }  // namespace
 
@@ -35,122 +41,169 @@ Result<void> EventOutbox::add(TimePoint now, std::string_view name, BytesView pa
     OwnEvent event{std::string(name), to_bytes(payload), coalesce};
     if (encode_message(MessageType::user_event, event.at(context_.event_clock.now())).size() > bytes_max)
         return too_large("encoded user event", bytes_max, "after");
-    if (unsent() >= CoreLimits::unsent_events) {
-        if (is_sending() || now - kept_.front().since < kept_at_least)
-            return Error{Errc::limit_exceeded, std::to_string(CoreLimits::unsent_events) +
-                                                   " user events wait to be gossiped; send more slowly"};
-        context_.drop(Limit::own_events, kept_.front().event.name);
-        kept_.pop_front();
-    }
+    if (auto room = make_room(now); !room) return room;
     waiting_.push_back(std::move(event));
+    return {};
+}
+
+Result<void> EventOutbox::make_room(TimePoint now) {
+    if (held_since_ && now - *held_since_ > longest_hold) {
+        paused_until_ = now + sharing_pause;
+        return too_fast("user events come faster than the members take them");
+    }
+    if (!may_share(now) && would_outdate_ungossiped())
+        return too_fast("the members would ignore earlier user events that gossip has not sent yet");
+    if (waiting_.size() < CoreLimits::unsent_events) return {};
+    if (reported_ == 0 || context_.has_peers())
+        return too_fast(std::to_string(CoreLimits::unsent_events) + " user events wait already");
+    // A node whose seeds have failed may be the last survivor, whose own handler must go on.
+    context_.drop(Limit::own_events, waiting_.front().name);
+    waiting_.pop_front();
+    --reported_;
     return {};
 }
 
 void EventOutbox::release(TimePoint now) {
     if (context_.contact == Contact::seeking) return;
-    if (context_.has_peers()) {
-        while (unsent() > 0 && has_room(now)) send_oldest(now);
-        return repeat_overdue();
+    forget_outdated(now);
+    if (context_.misses_its_seeds() && !context_.has_peers()) {
+        for (; reported_ < waiting_.size(); ++reported_)
+            events_.report(now, waiting_[reported_].at(context_.event_clock.tick()));
+    } else {
+        send_waiting(now);
     }
-    if (context_.is_cut_off() || was_cut_off_at_leave_.value_or(false)) return keep_waiting(now);
-    // We are the whole cluster, so no member lacks an event.
-    make_kept_past();
-    while (!waiting_.empty()) send_oldest(now);
-    unconfirmed_.forget(0, context_.event_clock.now());
-    unconfirmed_.on_answer();
+    const bool has_rest = !unconfirmed_.empty() && context_.has_peers();
+    if (sharing_ == Sharing::after_batch && !has_rest) sharing_ = Sharing::idle;
+    const bool is_ending = stop_ != OpId{} || was_cut_off_at_leave_.has_value();
+    if (sharing_ == Sharing::after_batch && (is_ending || now - last_sent_ >= quiet_after_burst))
+        share(Sharing::rest);
+    if (stop_ == OpId{} || sharing_ != Sharing::idle) return;
+    if (has_rest) return share(Sharing::at_stop);
+    context_.outputs.push_back(HandedOver{std::exchange(stop_, {}), Errc::ok});
 }
 
-// --- with peers ----------------------------------------------------------------------------------
-
-// The queue also holds the events that we pass on, so several senders share the cluster's pace. One
-// event per round goes in any case, because a Go member may keep the queue full for good.
-bool EventOutbox::has_room(TimePoint now) {
-    // A longer queue is no faster, and the members then pass on too few copies of each event.
-    constexpr std::size_t queued_max = 64;
-    if (unconfirmed_.sent_into_silence() >= sent_into_silence_max) return false;
-    // Nothing may push an event out of the state that we hand over.
-    if (is_handing_over() && lag() >= CoreLimits::history_slots) return false;
-    return context_.broadcasts.events() < queued_max || beside_full_queue_.take(now);
+void EventOutbox::send_waiting(TimePoint now) {
+    while (!waiting_.empty() && !must_wait(now)) send_oldest(now);
+    if (waiting_.empty()) return held_since_.reset();
+    if (!held_since_) held_since_ = now;
+    if (sharing_ < Sharing::batch) share(Sharing::batch);
 }
 
 void EventOutbox::send_oldest(TimePoint now) {
-    const bool is_reported = !kept_.empty();
-    const OwnEvent& event = is_reported ? kept_.front().event : waiting_.front();
-    const UserEventMessage message = event.at(context_.event_clock.now());
+    const LamportTime time = context_.event_clock.now();
+    const UserEventMessage message = waiting_.front().at(time);
     context_.broadcasts.queue_event(encode_message(MessageType::user_event, message));
     context_.event_clock.tick();
-    unconfirmed_.add(message.time, event);
-    events_.remember_ours(message);
-    if (is_reported) return kept_.pop_front();
-    events_.report(now, message);
+    if (unconfirmed_.empty() && sharing_ == Sharing::idle) batch_start_ = time;
+    unconfirmed_.emplace(time, waiting_.front());
+    events_.remember(message);
+    if (reported_ == 0) events_.report(now, message);
+    if (reported_ > 0) --reported_;
     waiting_.pop_front();
+    last_sent_ = now;
+    ++sent_since_round_;
+    forget_outdated(now);
 }
 
-// The repetition keeps the event's time, so a member that has the event ignores it, and does not
-// confirm it either. So we wait for no confirmation after that.
-void EventOutbox::repeat_overdue() {
-    if (is_handing_over()) return;  // the leave needs a confirmation of each
-    while (lag() > overdue_lag) {
-        const bool is_outdated = lag() > CoreLimits::history_slots;
-        const auto [time, event] = unconfirmed_.take_oldest();
-        if (is_outdated) {
-            context_.drop(Limit::own_events, event.name);
-        } else {
-            context_.broadcasts.queue_event(encode_message(MessageType::user_event, event.at(time)));
-        }
+void EventOutbox::on_gossiped(BytesView message) {
+    if (unconfirmed_.empty() || static_cast<MessageType>(message.front()) != MessageType::user_event) return;
+    const auto event = decode_body<UserEventMessage>(message.subspan(1));
+    if (OwnEvent* const ours = event ? events_.find_unconfirmed(*event) : nullptr) ours->is_gossiped = true;
+}
+
+void EventOutbox::forget_outdated(TimePoint now) {
+    if (!context_.has_peers() && !context_.is_cut_off() && !was_cut_off_at_leave_.value_or(false)) {
+        unconfirmed_.clear();  // we are the whole cluster, so no member lacks an event
+        lost_ = 0;
+    }
+    while (!unconfirmed_.empty() && unconfirmed_.begin()->first < first_in_state()) {
+        const auto oldest = unconfirmed_.extract(unconfirmed_.begin());
+        context_.drop(Limit::own_events, oldest.mapped().name);
+        if (oldest.mapped().is_gossiped && !was_cut_off_at_leave_.has_value()) continue;
+        ++lost_;
+        last_loss_ = now;
     }
 }
 
-// --- without peers -------------------------------------------------------------------------------
+// --- sharing -------------------------------------------------------------------------------------
 
-// Each event takes a time of its own, unless the clock would then outdate the unconfirmed ones.
-void EventOutbox::keep_waiting(TimePoint now) {
-    for (LamportClock& clock = context_.event_clock; !waiting_.empty(); waiting_.pop_front()) {
-        const LamportTime time = lag() < overdue_lag ? clock.tick() : clock.now() - 1;
-        kept_.push_back({waiting_.front(), time, now});
-        events_.report(now, waiting_.front().at(time));
-    }
+// Whether the next event has to wait for a round.
+bool EventOutbox::must_wait(TimePoint now) const {
+    if (context_.event_clock.now() < batch_start_ + batch_times_max) return false;
+    if (sharing_ >= Sharing::batch) return true;
+    const bool are_many_old = unconfirmed_.size() >= shared_events_min &&
+                              unconfirmed_.begin()->first < first_in_state() + CoreLimits::history_slots / 4;
+    const bool is_at_risk = are_many_old || would_outdate_ungossiped();
+    return is_at_risk && sent_since_round_ >= shared_events_min && may_share(now);
 }
 
-// A peer that does not remember us is new, or has restarted without a snapshot. It must not run the
-// events from before its join, which may be hours old. Our seeds are the exception, because the
-// events were meant for their cluster.
-void EventOutbox::before_merge(BytesView state) {
-    unconfirmed_.on_answer();
-    if (kept_.empty() || context_.has_peers() || context_.misses_its_seeds() ||
-        state_has_member(state, context_.config.name))
-        return;
-    for (std::size_t i = CoreLimits::history_slots; i < kept_.size(); ++i) context_.drop(Limit::own_events);
-    make_kept_past();
+// The events that we have accepted before a pause for overload are still shared.
+bool EventOutbox::may_share(TimePoint now) const {
+    const std::size_t members =
+        context_.members.count(MemberStatus::alive) + context_.members.count(MemberStatus::leaving);
+    return context_.has_peers() && members <= sharing_members_max && (now >= paused_until_ || held_since_);
 }
 
-// Puts the kept events into our history with the times under which we have reported them, as Go
-// would have. Newcomers skip them, and a member that returns later gets the latest in a push/pull.
-void EventOutbox::make_kept_past() {
-    for (; !kept_.empty(); kept_.pop_front()) {
-        if (kept_.size() <= CoreLimits::history_slots)
-            events_.remember_ours(kept_.front().event.at(kept_.front().reported_as));
+// Without peers or a queue, gossip would not send that event however long we waited.
+bool EventOutbox::would_outdate_ungossiped() const {
+    if (!context_.has_peers() || context_.broadcasts.events() == 0) return false;
+    const auto next = unconfirmed_.find(first_in_state());
+    return next != unconfirmed_.end() && !next->second.is_gossiped;
+}
+
+void EventOutbox::share(Sharing round) {
+    context_.outputs.push_back(round == Sharing::at_stop
+                                   ? ShareState{context_.config.broadcast_timeout, heirs_max}
+                                   : ShareState{round_timeout, sharing_members_max});
+    sharing_ = round;
+    round_clock_ = context_.event_clock.now();
+    sent_since_round_ = 0;
+}
+
+void EventOutbox::on_shared(TimePoint now, Reach reach) {
+    MEMBERLIST_ASSERT(sharing_ >= Sharing::batch);
+    const Sharing round = std::exchange(sharing_, Sharing::idle);
+    if (reach.reached > 0) on_handed_over(round_clock_);
+    const Errc outcome = reach.reached > 0 ? Errc::ok : Errc::no_response;
+    if (round == Sharing::at_stop)
+        return context_.outputs.push_back(HandedOver{std::exchange(stop_, {}), outcome});
+    if (!reach.is_half()) {
+        paused_until_ = now + sharing_pause;
+        held_since_.reset();
+        return context_.log(LogLevel::warn,
+                            "most members have not taken a burst of user events over TCP in time; for a "
+                            "minute, only gossip carries our events");
     }
+    batch_start_ = round_clock_;
+    if (round == Sharing::batch) sharing_ = Sharing::after_batch;
+    // All members have all our events. Gossiping them would take minutes, and delay the next ones.
+    if (reach.missed == 0 && round_clock_ == context_.event_clock.now()) context_.broadcasts.forget_events();
 }
 
 // --- leaving -------------------------------------------------------------------------------------
 
-void EventOutbox::release_for_hand_over(TimePoint now) {
+// A job learns from its leave that its burst was lost. A service must not fail for a loss long ago.
+void EventOutbox::on_leave(TimePoint now) {
     was_cut_off_at_leave_ = context_.is_cut_off();
-    if (context_.contact == Contact::seeking || !context_.has_peers()) return;
-    constexpr std::size_t slots = CoreLimits::history_slots;
-    while (unsent() > 0 && context_.broadcasts.events() < slots && lag() < slots) send_oldest(now);
+    if (now - last_loss_ > sharing_pause) lost_ = 0;
 }
 
 // Our clock is not behind that member's, because its answer has been merged.
 void EventOutbox::on_handed_over(LamportTime clock) {
-    const LamportTime now = context_.event_clock.now();
-    unconfirmed_.forget(now - std::min<LamportTime>(now, CoreLimits::history_slots), clock);
+    if (const LamportTime first = first_in_state(); first < clock)
+        unconfirmed_.erase(unconfirmed_.lower_bound(first), unconfirmed_.lower_bound(clock));
 }
 
 std::size_t EventOutbox::give_up() {
-    return std::exchange(kept_, {}).size() + std::exchange(waiting_, {}).size() +
-           std::exchange(unconfirmed_, {}).size();
+    reported_ = 0;
+    return std::exchange(waiting_, {}).size() + std::exchange(unconfirmed_, {}).size() +
+           std::exchange(lost_, 0);
+}
+
+// The earliest time that our state holds, and that members with our clock accept.
+LamportTime EventOutbox::first_in_state() const {
+    const LamportTime now = context_.event_clock.now();
+    return now - std::min<LamportTime>(now, CoreLimits::history_slots);
 }
 
 }  // namespace memberlist::serf

@@ -17,13 +17,18 @@ bool UserEvents::receive(TimePoint now, const UserEventMessage& message, Lamport
         context_.drop(Limit::event_bytes, message.name);
         return false;
     }
-    unconfirmed_.on_received(message);
+    if (find_unconfirmed(message) != nullptr) unconfirmed_.erase(message.time);
     if (message.time < first_time || !remember(message)) return false;
     report(now, message);
     return true;
 }
 
-// Returns whether the event is news.
+OwnEvent* UserEvents::find_unconfirmed(const UserEventMessage& message) {
+    const auto ours = unconfirmed_.find(message.time);
+    if (ours == unconfirmed_.end() || ours->second.name != message.name) return nullptr;
+    return std::ranges::equal(ours->second.payload, message.payload.bytes) ? &ours->second : nullptr;
+}
+
 bool UserEvents::remember(const UserEventMessage& message) {
     const std::size_t bytes = message.name.size() + message.payload.bytes.size();
     Past event{.hash = hash_(message.name) ^ std::rotl(hash_(as_text(message.payload.bytes)), 1),

@@ -9,9 +9,22 @@
 #include "serf/core/history.hpp"
 #include "serf/core/matcher.hpp"
 #include "serf/core/messages.hpp"
-#include "serf/core/unconfirmed_events.hpp"
 
 namespace memberlist::serf {
+
+// An event of the application, apart from its Lamport time.
+struct OwnEvent {
+    std::string name;
+    Bytes payload;
+    bool coalesce = false;
+    bool is_gossiped = false;  // it has gone out in at least one packet
+
+    // The result refers to this object.
+    UserEventMessage at(LamportTime time) const {
+        const NilableBytes bytes = payload.empty() ? NilableBytes() : NilableBytes(payload);
+        return {.time = time, .name = name, .payload = bytes, .coalesce = coalesce};
+    }
+};
 
 class UserEvents {
 public:
@@ -40,11 +53,14 @@ public:
         receive(now, message, cutoff_.for_history());
     }
     // An event of ours takes these two steps, perhaps at different times. The first adds it to our
-    // state, and keeps us from reporting the copies that come back.
-    void remember_ours(const UserEventMessage& message) { remember(message); }
+    // state, and returns whether it is news.
+    bool remember(const UserEventMessage& message);
     void report(TimePoint now, const UserEventMessage& message);
 
-    UnconfirmedEvents& unconfirmed() { return unconfirmed_; }
+    // The events that we have sent, and that no other member has shown to have. Serf has no
+    // acknowledgements, but members gossip an event on, also to its sender, and list it in states.
+    std::map<LamportTime, OwnEvent>& unconfirmed() { return unconfirmed_; }
+    OwnEvent* find_unconfirmed(const UserEventMessage& message);
     EventCutoff& cutoff() { return cutoff_; }
     void set_services(std::vector<LocalService> services) { services_ = std::move(services); }
     const History<Past>& history() const { return history_; }
@@ -56,7 +72,6 @@ public:
 
 private:
     bool receive(TimePoint now, const UserEventMessage& message, LamportTime first_time);
-    bool remember(const UserEventMessage& message);
     bool is_for_us(TimePoint now, const UserEventMessage& message);
 
     Context& context_;
@@ -67,7 +82,7 @@ private:
     const KeyedHash hash_;
     History<Past> history_;
     EventCutoff cutoff_;
-    UnconfirmedEvents unconfirmed_;
+    std::map<LamportTime, OwnEvent> unconfirmed_;
     LamportTime last_time_ = 0;
 };
 

@@ -191,6 +191,22 @@ TEST_CASE("a thread can read a channel from before create() until the snapshot i
     CHECK(seen.find("event-clock: 3\n") != std::string::npos);
 }
 
+TEST_CASE("an event that is sent just before the last handle ends reaches a member") {
+    serf::EventChannel events;
+    serf::Config config = serf_config("peer");
+    config.events = events;
+    const serf::Serf peer = serf::Serf::create(config).value();
+    {
+        config = serf_config("job");
+        config.node.gossip_interval = config.node.probe_interval = 1h;
+        serf::Serf job = serf::Serf::create(config).value();
+        REQUIRE(job.join({peer.local_member().address.to_string()}));
+        REQUIRE(job.user_event("done"));
+    }
+    while (!std::holds_alternative<serf::UserEvent>(events.next(patience).value().event)) continue;
+    CHECK(peer.find_member("job").value().status != serf::MemberStatus::left);
+}
+
 TEST_CASE("a query does not stay open if its answer comes before async_query() has returned") {
     serf::Config config = serf_config("a");
     config.on_event = [](serf::Serf& node, const serf::Event& event) {

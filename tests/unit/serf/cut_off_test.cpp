@@ -43,39 +43,17 @@ std::string given_up(const Result<void>& left) {
     return left.error().detail.substr(left.error().detail.find("up ") + 3);
 }
 
-TEST_CASE_METHOD(Sender, "the events of a node that is cut off reach the members when it is back") {
-    network.partition({"n0"});
-    SECTION("it knows that it is alone") {
-        wait_until_alone();
-        send(2'000);
-        network.run_for(1ms);
-        CHECK(count_events(nodes[0]) == 2'000);
-    }
-    SECTION("it has not noticed yet") {
-        send(2'000);
-        wait_until_alone();
-    }
-    SECTION("it never notices") {
-        send(2'000);
-        network.run_for(3s);
-    }
-    network.heal();
-    network.run_for(5min);
-    CHECK(count_events(nodes[0]) == 2'000);
-    for (const TestNode& node : {nodes[1], nodes[2]}) CHECK(count_events(node) >= 1'990);
-    CHECK(us().stats().queued_events == 0);
-    CHECK(us().leave());
-}
-
-TEST_CASE_METHOD(Sender, "an event of a node that is cut off arrives although the others have sent many") {
+TEST_CASE_METHOD(Sender, "the latest events of a node that is cut off reach the members when it is back") {
     network.partition({"n0"});
     wait_until_alone();
-    send(1);
-    for (int i = 0; i < 600; ++i) REQUIRE(nodes[1].serf.user_event("theirs", as_bytes(std::to_string(i))));
-    network.run_for(1min);
+    send(2'000);
+    network.run_for(1ms);
+    CHECK(count_events(nodes[0]) == 2'000);
+    CHECK(us().stats().excess_messages == 2'000 - 512);
     network.heal();
-    network.run_for(3min);
-    for (const TestNode& node : nodes) CHECK(std::ranges::count(node.notes->events, "job 0") == 1);
+    network.run_for(5min);
+    for (const TestNode& node : {nodes[1], nodes[2]}) CHECK(count_events(node) == 512);
+    CHECK(us().leave());
 }
 
 TEST_CASE_METHOD(Sender, "an event reaches an old cluster whose seed has failed at first") {
@@ -91,20 +69,17 @@ TEST_CASE_METHOD(Sender, "an event reaches an old cluster whose seed has failed 
         CHECK(std::ranges::count(node.notes->events, "hello ") == 1);
 }
 
-TEST_CASE_METHOD(Sender, "the last survivor gets its events at once, and a full outbox soon has room again") {
-    outlive_the_others();
-    send(16'384);
-    const auto refused = us().user_event("more");
-    CHECK((!refused && refused.error().code == Errc::limit_exceeded));
-    network.run_for(1min);
-    send(1'000);
+TEST_CASE_METHOD(Sender, "a node without its seeds gets any number of its own events at once") {
+    TestNode job = start("job", "10.9.9.9");
+    network.run_for(30s);
+    for (int i = 0; i < 17'384; ++i) REQUIRE(job.serf.user_event(std::to_string(i)));
     network.run_for(1ms);
-    CHECK(count_events(nodes[0]) == sent);
-    CHECK(us().stats().queued_events == 16'384);
-    CHECK(us().stats().excess_messages == 1'000);
+    CHECK(count_events(job) == 17'384);
+    CHECK(job.serf.stats().queued_events == 16'384);
+    CHECK(job.serf.stats().excess_messages == 1'000);
 }
 
-TEST_CASE_METHOD(Sender, "a newcomer does not run the events that the last survivor has kept") {
+TEST_CASE_METHOD(Sender, "a newcomer does not run the events that the last survivor has sent") {
     outlive_the_others();
     send(GENERATE(3U, 600U));
     network.run_for(10min);

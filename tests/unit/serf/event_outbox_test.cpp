@@ -1,29 +1,79 @@
-// Our user events wait until gossip can carry them.
-#include "serf/rpc/waiting_events.hpp"
+// Our user events go at once. The outbox shares or refuses only what the clock would lose.
+#include "support/catch.hpp"
 #include "unit/serf/core_fixture.hpp"
-#include "unit/serf/serf_cluster.hpp"
 
 namespace memberlist::serf::event_outbox_test {
 
-void send_jobs(TestNode& from, std::size_t count, std::size_t padding = 0) {
-    for (std::size_t i = 0; i < count; ++i)
-        REQUIRE(from.serf.user_event(from.serf.local_member().name,
-                                     as_bytes(std::to_string(i) + std::string(padding, ' '))));
-}
-
-TEST_CASE("a burst of events reaches all members, also if they are large or have several senders") {
-    Network network;
-    auto nodes = cluster(network, 5);
-    SECTION("one sender") { send_jobs(nodes[1], 1'500); }
-    SECTION("large events") { send_jobs(nodes[1], 1'500, 400); }
-    SECTION("five senders") {
-        for (TestNode& node : nodes) send_jobs(node, 300);
+// A core among `members`. The test plays the node, which carries out the rounds of sharing.
+struct Sender : Fixture {
+    explicit Sender(std::size_t members = 5, CoreConfig config = {}) : Fixture(std::move(config)) {
+        for (std::size_t i = 1; i < members; ++i) join("n" + std::to_string(i));
+        core->take_outputs();
     }
-    network.run_for(5min);
-    // Gossip misses a member now and then, and a push/pull repairs only the latest 512.
-    for (const TestNode& node : nodes) CHECK(node.notes->events.size() >= 1'470);
-    CHECK(nodes[1].serf.stats().queued_events == 0);
-}
+    // Returns how many the core has accepted.
+    std::size_t send(std::size_t count) {
+        std::size_t accepted = 0;
+        for (std::size_t i = 0; i < count; ++i) {
+            const auto sent = core->send_event(now, std::to_string(++number), {}, false);
+            if (!sent) REQUIRE(sent.error().code == Errc::limit_exceeded);
+            if (sent) ++accepted;
+        }
+        collect();
+        return accepted;
+    }
+    void end_round(std::size_t reached, std::size_t missed) {
+        core->on_shared(now, {reached, missed});
+        collect();
+    }
+    void gossip_all() {
+        while (gossip() > 0) continue;
+        collect();
+    }
+    void gossip_after(Duration time) {
+        now += time;
+        gossip();
+        collect();
+    }
+    // Our events of these times come back from a member. The n-th event has the time n.
+    void echo(LamportTime first, LamportTime last) {
+        for (LamportTime time = first; time <= last; ++time)
+            receive(MessageType::user_event,
+                    UserEventMessage{.time = time, .name = std::to_string(time), .payload = {}});
+    }
+    // Returns how many events a leave gives up, if a member takes the leave's state.
+    std::size_t leave() {
+        const LamportTime intent = core->stats().member_time;
+        core->leave(now);
+        core->on_intent_sent(now, intent);
+        pass(1s);
+        core->merge_state(now, core->state(), OldEvents::report);
+        core->on_node_left(now);
+        pass(10s);
+        collect();
+        return given_up.value();
+    }
+    std::size_t warnings_with(std::string_view text) const {
+        return static_cast<std::size_t>(std::ranges::count_if(
+            log, [&](const std::string& line) { return line.find(text) != std::string::npos; }));
+    }
+    void collect() {
+        for (const Output& output : core->take_outputs()) {
+            if (const auto* round = std::get_if<ShareState>(&output)) rounds.push_back(*round);
+            if (const auto* end = std::get_if<HandedOver>(&output)) stops.push_back(end->outcome);
+            if (const auto* line = std::get_if<WriteLog>(&output)) log.push_back(line->text);
+            if (const auto* left = std::get_if<LeaveOver>(&output)) given_up = left->unsent_events;
+            const auto* const delivery = std::get_if<Deliver>(&output);
+            if (delivery != nullptr && std::holds_alternative<UserEvent>(delivery->event)) ++reported;
+        }
+    }
+
+    std::size_t number = 0;
+    std::size_t reported = 0;
+    std::vector<ShareState> rounds;
+    std::vector<Errc> stops;
+    Names log;
+    std::optional<std::size_t> given_up;
+};
 
 TEST_CASE("a full outbox refuses an event, and keeps the others in order") {
     CoreConfig config;
@@ -39,164 +89,202 @@ TEST_CASE("a full outbox refuses an event, and keeps the others in order") {
     CHECK(told.back() == "user 16383 ");
 }
 
-TEST_CASE("a flood of others' events slows ours down, but does not stop them") {
+TEST_CASE("a flood of others' events does not delay ours") {
     Fixture f;
     f.join("a");
     for (LamportTime time = 1; time <= 400; ++time)
         f.receive(MessageType::user_event, UserEventMessage{.time = time, .name = "theirs", .payload = {}});
     f.told();
     for (const char* name : {"first", "second"}) REQUIRE(f.core->send_event(f.now, name, {}, false));
-    CHECK(f.told() == Names{"user first "});
-    f.pass(200ms);
-    f.gossip();
-    CHECK(f.told() == Names{"user second "});
+    CHECK(f.told() == Names{"user first ", "user second "});
 }
 
-TEST_CASE("the events that wait are reported to their sender once its last peer is gone") {
-    Fixture f;
-    f.join("a");
-    for (int i = 0; i < 300; ++i) REQUIRE(f.core->send_event(f.now, std::to_string(i), {}, false));
-    const std::size_t unsent = f.core->unsent_events();
-    REQUIRE(unsent > 0);
-    f.told();
-    f.lose("a");
-    const Names told = f.told();
-    CHECK(told.size() == 1 + unsent);
-    CHECK(told.back() == "user 299 ");
-    CHECK(f.core->unsent_events() == unsent);  // in case "a" returns
+TEST_CASE("a flow that comes back is neither shared nor refused") {
+    Sender s(GENERATE(5U, 150U));
+    for (LamportTime first = 1; first < 3'000; first += 100) {
+        REQUIRE(s.send(100) == 100);
+        s.gossip_all();
+        s.echo(first + 4, first + 99);
+    }
+    CHECK(s.reported == 3'000);
+    CHECK(s.rounds.empty());
 }
 
-TEST_CASE("events are not coalesced unless the sender asks for it") {
-    Network network;
-    auto nodes = cluster(network, 2);
-    Config config = named("agent");
-    config.coalesce_period = 3s;
-    config.node.seeds = {"n0"};
-    const TestNode agent = create(network, config);
-    network.run_for(20s);
-    send_jobs(nodes[1], 10);
-    network.run_for(10s);
-    CHECK(agent.notes->events.size() == 10);
+TEST_CASE("many unconfirmed events are not shared while the clock is far from outdating them") {
+    Sender s;
+    for (LamportTime first = 1; first < 1'000; first += 100) {
+        s.send(100);
+        s.echo(first - 1, first + 98);
+    }
+    s.send(300);
+    CHECK(s.rounds.empty());
+    s.send(200);
+    CHECK(s.rounds.size() == 1);
 }
 
-TEST_CASE("a leave first sends the events that wait") {
-    Network network;
-    auto nodes = cluster(network, 3);
-    send_jobs(nodes[0], 400, GENERATE(0U, 400U));
-    CHECK(nodes[0].serf.leave());
-    nodes[0].serf.shutdown();
-    network.run_for(2min);
-    CHECK(nodes[1].notes->events.size() == 400);
+TEST_CASE("a burst is shared batch by batch, and its rest once it has ended") {
+    Sender s(64);
+    CHECK(s.send(1'200) == 1'200);
+    CHECK(s.reported == 504);
+    REQUIRE(s.rounds.size() == 1);
+    CHECK(s.rounds[0].timeout == 2s);
+    s.end_round(63, 0);
+    CHECK(s.reported == 1'008);
+    s.end_round(63, 0);
+    CHECK(s.reported == 1'200);
+    s.gossip_after(50ms);
+    CHECK(s.rounds.size() == 2);
+    s.gossip_after(50ms);
+    REQUIRE(s.rounds.size() == 3);
+    SECTION("gossip then has nothing left to do") {
+        s.end_round(63, 0);
+        CHECK_FALSE(s.core->has_gossip());
+    }
+    SECTION("gossip goes on for a member that was missed") {
+        s.end_round(62, 1);
+        CHECK(s.core->stats().queued_events == 192);
+    }
+    SECTION("an event does not wait for that round, and is gossiped") {
+        s.send(1);
+        CHECK(s.reported == 1'201);
+        s.end_round(63, 0);
+        CHECK(s.core->stats().queued_events == 193);
+    }
+    s.gossip_after(1s);
+    CHECK(s.rounds.size() == 3);
+    CHECK(s.core->stats().excess_messages == 0);
 }
 
-TEST_CASE("a leave with too many events leaves in time, and fails, also when it is repeated") {
-    Network network;
-    auto nodes = cluster(network, GENERATE(2U, 3U));
-    send_jobs(nodes[0], 10'000);
-    const TimePoint began = network.now();
-    const Error error = nodes[0].serf.leave().error();
-    CHECK(network.now() - began < 10s);
-    CHECK(error.code == Errc::timed_out);
-    CHECK_THAT(error.detail, Catch::Matches("the node has left, but has given up [0-9]{4} user events"));
-    CHECK(status_of(nodes[1], "n0") == MemberStatus::left);
-    CHECK(nodes[0].serf.stats().queued_events <= 600);
-    network.run_for(5s);
-    CHECK(nodes[0].serf.leave().error().detail == error.detail);
+TEST_CASE("a few events that gossip has passed over are shared, not lost") {
+    Sender s;
+    s.send(512 - 400);
+    s.echo(2, 112);
+    for (LamportTime first = 113; first < 512; first += 100) {
+        s.send(100);
+        s.echo(first, first + 99);
+    }
+    CHECK(s.rounds.empty());
+    CHECK(s.send(1) == 1);
+    CHECK(s.rounds.size() == 1);
 }
 
-TEST_CASE("a node refuses a join already while its leave sends the events that wait") {
-    Network network;
-    auto nodes = cluster(network, 2);
-    send_jobs(nodes[0], 10'000);
-    nodes[0].serf.start_leave({});
-    network.run_for(1s);
-    REQUIRE(status_of(nodes[1], "n0") == MemberStatus::alive);
-    const auto joined = nodes[0].serf.join({"n1"});
-    CHECK((!joined && joined.error().code == Errc::shutting_down));
+TEST_CASE("a member that sends little does not share because others send much") {
+    Sender s;
+    s.send(1);
+    s.receive(MessageType::user_event, UserEventMessage{.time = 512, .name = "theirs", .payload = {}});
+    CHECK(s.send(1) == 1);
+    CHECK(s.rounds.empty());
+    CHECK(s.warnings_with("gave up a user event") == 1);
 }
 
-TEST_CASE("a node that stops without a leave can hand the events that wait to each of a few members") {
-    Network network;
-    auto nodes = cluster(network, 6);
-    const bool has_silent_member = GENERATE(false, true);
-    if (has_silent_member) network.partition({"n1"});
-    const std::size_t count = GENERATE(30U, 400U);  // 30 fit into the gossip queue
-    send_jobs(nodes[0], count, 400);
-    const TimePoint began = network.now();
-    CHECK(hand_over_waiting_events(nodes[0].serf));
-    CHECK(network.now() - began < (has_silent_member ? 6s : 1s));
-    nodes[0].serf.shutdown();
-    network.run_for(1s);
-    for (const std::size_t i : {0U, 2U, 3U, 4U, 5U}) CHECK(nodes[i].notes->events.size() == count);
-    CHECK(status_of(nodes[2], "n0") == MemberStatus::alive);
+TEST_CASE("a large cluster refuses only an event that would outdate one that was never gossiped") {
+    Sender s(65);
+    CHECK(s.send(2'000) == 512);
+    CHECK(s.reported == 512);
+    s.gossip_all();
+    CHECK(s.send(2'000) == 512);
+    CHECK(s.rounds.empty());
 }
 
-TEST_CASE("a hand-over of events goes to 16 members, and push/pulls bring them to the others") {
-    Network network;
-    auto nodes = cluster(network, 20);
-    const auto complete = [&] {
-        return std::ranges::count_if(nodes,
-                                     [](const TestNode& node) { return node.notes->events.size() == 100; });
-    };
-    send_jobs(nodes[0], 100, 400);
-    CHECK(hand_over_waiting_events(nodes[0].serf));
-    nodes[0].serf.shutdown();
-    network.run_for(10ms);
-    CHECK(complete() == 1 + 16);
-    CHECK(network.run_until([&] { return complete() == 20; }, 5min));
+TEST_CASE("events that are too large for gossip do not block later ones") {
+    CoreConfig config;
+    config.gossip_bytes_max = 10;
+    Sender s(65, config);
+    CHECK(s.send(600) == 600);
 }
 
-TEST_CASE("a node that requires names in addresses can hand its events over") {
-    Network network;
-    const TestNode heir = create(network, named("heir"));
-    Config config = named("sender");
-    config.node.require_node_names = true;
-    TestNode sender = create(network, config);
-    REQUIRE(sender.serf.join({"heir/heir"}));
-    send_jobs(sender, 100, 400);
-    CHECK(hand_over_waiting_events(sender.serf));
-    sender.serf.shutdown();
-    network.run_for(1s);
-    CHECK(heir.notes->events.size() == 100);
+TEST_CASE("after a round that has reached fewer than half, events go at once for a minute") {
+    Sender s;
+    s.send(1'100);
+    SECTION("half is enough") {
+        s.end_round(2, 2);
+        CHECK(s.rounds.size() == 2);
+    }
+    SECTION("fewer") {
+        s.end_round(1, 3);
+        CHECK(s.reported == 1'100);
+        CHECK(s.warnings_with("for a minute") == 1);
+        CHECK(s.send(1) == 0);
+        s.gossip_all();
+        s.now += 59s;
+        CHECK(s.send(600) == 512);
+        CHECK(s.rounds.size() == 1);
+        s.now += 1s;
+        CHECK(s.send(600) == 600);
+        CHECK(s.rounds.size() == 2);
+    }
 }
 
-TEST_CASE("events that are gossiped but unconfirmed do not limit the hand-over at a stop") {
-    Network network;
-    auto nodes = cluster(network, 2);
-    network.set_quality("n1", "n0", {.loss = 1});
-    send_jobs(nodes[0], 100);
-    network.run_for(2s);
-    send_jobs(nodes[0], 450, 400);
-    CHECK(hand_over_waiting_events(nodes[0].serf));
-    nodes[0].serf.shutdown();
-    network.run_for(1s);
-    for (const TestNode& node : nodes) CHECK(node.notes->events.size() == 550);
+TEST_CASE("if rounds cannot keep up, they finish the accepted events, and then pause") {
+    Sender s;
+    s.send(1'600);
+    s.now += 1'600ms;
+    s.end_round(4, 0);
+    CHECK(s.send(1) == 1);
+    s.now += 1'600ms;
+    s.end_round(4, 0);
+    CHECK(s.send(1) == 0);
+    s.end_round(4, 0);
+    s.gossip_after(1s);
+    s.end_round(4, 0);
+    CHECK(s.reported == 1'601);
+    CHECK(s.core->stats().excess_messages == 0);
+    CHECK(s.send(600) == 512);
+    CHECK(s.rounds.size() == 4);
 }
 
-TEST_CASE("a hand-over of events asks nobody if none wait, and fails if nobody takes them") {
-    Network network;
-    auto nodes = cluster(network, 2);
-    send_jobs(nodes[0], 1);
-    network.run_for(2s);
-    network.partition({"n1"});
-    const TimePoint began = network.now();
-    CHECK(hand_over_waiting_events(nodes[0].serf));
-    CHECK(network.now() == began);
-    send_jobs(nodes[0], 400);
-    CHECK(hand_over_waiting_events(nodes[0].serf).error().code == Errc::join_failed);
+TEST_CASE("the events that wait for a round are still reported if the last peer leaves meanwhile") {
+    Sender s(2);
+    s.send(2'000);
+    s.leave_intent(5, "n1");
+    s.lose("n1");
+    s.end_round(0, 1);
+    CHECK(s.reported == 2'000);
+    CHECK(s.core->stats().excess_messages == 0);
 }
 
-TEST_CASE("a shutdown warns of the events that it drops") {
-    Names warnings;
-    Network network;
-    Config config = named("a");
-    config.node.seeds = {"10.9.9.9"};
-    config.node.log_level = LogLevel::warn;
-    config.node.log = [&](const LogRecord& record) { warnings.push_back(render(record)); };
-    TestNode node = create(network, config);
-    send_jobs(node, 3);
-    node.serf.shutdown();
-    CHECK(warnings == Names{"the shutdown has dropped 3 user events that were not sent yet"});
+TEST_CASE("a leave counts the events that a failed round has just lost, but not those of long ago") {
+    Sender s;
+    s.send(2'000);
+    s.end_round(0, 4);
+    const bool is_recent = GENERATE(true, false);
+    s.now += is_recent ? 10s : 61s;
+    CHECK(s.leave() == (is_recent ? 2'000U - 512 : 0));
+}
+
+TEST_CASE("a stop shares the last events with 16 members, in a cluster of any size") {
+    Sender s(GENERATE(5U, 150U));
+    s.send(1);
+    const Errc expected = GENERATE(Errc::ok, Errc::no_response);
+    s.core->hand_over(s.now, OpId{7});
+    s.collect();
+    REQUIRE(s.rounds.size() == 1);
+    CHECK(s.rounds[0].members_max == 16);
+    CHECK(s.stops.empty());
+    s.end_round(expected == Errc::ok ? 1 : 0, 3);
+    CHECK(s.stops == std::vector{expected});
+    CHECK(s.rounds.size() == 1);
+}
+
+TEST_CASE("a stop waits for the rounds of a burst, and needs none of its own") {
+    Sender s;
+    s.send(600);
+    s.core->hand_over(s.now, OpId{7});
+    s.end_round(4, 0);
+    CHECK(s.stops.empty());
+    s.end_round(4, 0);
+    CHECK(s.stops == std::vector{Errc::ok});
+    CHECK(s.rounds.size() == 2);
+}
+
+TEST_CASE("a backlog is logged, at most twice a minute") {
+    Sender s(150);
+    s.send(100);
+    s.gossip_after(0s);
+    CHECK(s.warnings_with("backlog") == 0);
+    s.send(400);
+    for (int second = 0; second < 60; ++second) s.gossip_after(1s);
+    CHECK(s.warnings_with("backlog") == 2);
 }
 
 }  // namespace memberlist::serf::event_outbox_test

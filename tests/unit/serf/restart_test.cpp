@@ -1,5 +1,6 @@
 // A node that starts with a snapshot uses everything that its last run knew.
 #include "serf/core/snapshot.hpp"
+#include "serf/running_serf.hpp"
 #include "unit/serf/serf_cluster.hpp"
 #include "unit/serf/snapshot_folder.hpp"
 
@@ -92,6 +93,31 @@ TEST_CASE("a restarted node reports the events that it missed, and no others") {
             CHECK(a.notes->events == Texts{"missed x"});
         }
     }
+}
+
+TEST_CASE("a node that starts from another node's snapshot reports no earlier events") {
+    Restarts r;
+    const Texts seeds{Restarts::address("s")};
+    TestNode seed = r.start(Restarts::without_snapshot("s"));
+    const TestNode builder = r.start(r.with_snapshot("b", seeds));
+    r.send(seed, "install");
+    r.folder.write(r.folder.read("b"), "c");
+    r.send(seed, "old");
+    Config config = r.with_snapshot("c", GENERATE(false, true) ? seeds : Texts());
+    config.replays_events = GENERATE(false, true);
+    const TestNode clone = r.start(config);
+    r.send(seed, "next");
+    r.network.run_for(2min);
+    CHECK(clone.notes->events == (config.replays_events ? Texts{"old x", "next x"} : Texts{"next x"}));
+}
+
+TEST_CASE("a snapshot that is rewritten after a leave still names its own node") {
+    Restarts r;
+    const TestNode seed = r.start(Restarts::without_snapshot("s"));
+    TestNode a = r.start(r.with_snapshot("a", {Restarts::address("s")}));
+    REQUIRE(a.serf.leave());
+    const std::string text = RunningSerf::of(a.serf).look([](const Core& core) { return core.snapshot(); });
+    CHECK(parse_snapshot(text, true).nodes.contains("a"));
 }
 
 TEST_CASE("with seeds and a snapshot that has no event clock, a node reports no earlier events") {
