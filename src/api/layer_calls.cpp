@@ -88,15 +88,23 @@ void start_sharing(const Memberlist& node, Duration timeout, std::size_t members
     }
 }
 
-Result<void> wait_before_stop(const Memberlist& node, Duration patience, std::function<void(OpId)> start) {
-    return api::wait_before_stop(api::RunningNode::of(node), patience, [&](api::RunningNode::Done done) {
+// A destructor calls this function, so it warns of a failure itself, and does not throw.
+Result<void> wait_before_stop(const Memberlist& node, Duration patience,
+                              std::function<void(OpId)> start) try {
+    const auto open = [&](api::RunningNode::Done done) {
         const auto begin = [start](OpId id) {
             start(id);
             return Result<void>();
         };
         open_operation(node, {}, no_timeout, begin,
                        [done = std::move(done)](std::error_code error) mutable { done(error, {}); });
-    });
+    };
+    auto taken = api::wait_before_stop(api::RunningNode::of(node), patience, open);
+    if (!taken && (taken.error().code == Errc::timed_out || taken.error().code == Errc::no_response))
+        warn_in_log_of(node, "the last user events may have reached no other member");
+    return taken;
+} catch (const std::bad_alloc&) {
+    return Errc::limit_exceeded;
 }
 
 void report_in_turn(const Memberlist& node, std::size_t bytes, std::function<void()> report) {

@@ -32,13 +32,6 @@ void share_state(const std::shared_ptr<RunningSerf>& serf, const ShareState& rou
     });
 }
 
-Result<void> hand_over(const std::shared_ptr<RunningSerf>& serf, Duration patience) {
-    if (!serf->look([](const Core& core) { return core.is_sole_holder_of_events(); })) return {};
-    return wait_before_stop(serf->node(), patience, [serf](OpId operation) {
-        serf->with_core([&](Core& core, TimePoint now) { core.hand_over(now, operation); });
-    });
-}
-
 void ask_claimant(const std::shared_ptr<RunningSerf>& serf, const Member& claimant) {
     const auto on_joined = [serf, claimant](std::error_code, const JoinSummary& answer) {
         end_dispute(*serf, claimant, answer);

@@ -10,10 +10,7 @@ namespace memberlist::serf {
 
 void join_on_our_own(RunningSerf& serf, const std::vector<SnapshotMember>& members,
                      Completion<JoinSummary> done);
-
 void share_state(const std::shared_ptr<RunningSerf>& serf, const ShareState& round);
-// For a node that is about to stop: gives members the user events that only we may have.
-Result<void> hand_over(const std::shared_ptr<RunningSerf>& serf, Duration patience);
 
 // Call it when most members know `claimant` by our name. Anybody can make them believe in a node
 // that does not exist, so NameLost follows only if that node answers to the name.

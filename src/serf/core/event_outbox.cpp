@@ -5,6 +5,7 @@
 
 #include "base/advice.hpp"
 #include "base/assert.hpp"
+#include "base/plain_text.hpp"
 #include "serf/core/codec.hpp"
 
 namespace memberlist::serf {
@@ -18,10 +19,12 @@ constexpr std::size_t shared_events_min = CoreLimits::history_slots / 4;
 // A round costs a stream to each member. At a stop, it goes to fewer, in a cluster of any size.
 constexpr std::size_t sharing_members_max = 64;
 constexpr std::size_t heirs_max = 16;
-constexpr Duration round_timeout = std::chrono::seconds(2);  // TCP repeats a lost dial after one
+// TCP repeats a lost dial after a second. A silent member must leave a destructor time to finish.
+constexpr Duration round_timeout = destructor_patience - std::chrono::milliseconds(250);
 // If events wait for longer without a break, they come faster than we can share them.
 constexpr Duration longest_hold = std::chrono::seconds(3);
-// After that, or after a round that has failed, gossip alone carries our events for this long.
+constexpr Duration slow_round = std::chrono::milliseconds(700);  // hardly better than gossip
+// After a hold with a slow round, or a failed round, gossip alone carries our events this long.
 constexpr Duration sharing_pause = std::chrono::minutes(1);
 constexpr Duration quiet_after_burst = std::chrono::milliseconds(100);
 
@@ -48,7 +51,7 @@ Result<void> EventOutbox::add(TimePoint now, std::string_view name, BytesView pa
 
 Result<void> EventOutbox::make_room(TimePoint now) {
     if (held_since_ && now - *held_since_ > longest_hold) {
-        paused_until_ = now + sharing_pause;
+        if (now - last_sent_ > slow_round) paused_until_ = now + sharing_pause;
         return too_fast("user events come faster than the members take them");
     }
     if (!may_share(now) && would_outdate_ungossiped())
@@ -74,12 +77,14 @@ void EventOutbox::release(TimePoint now) {
     }
     const bool has_rest = !unconfirmed_.empty() && context_.has_peers();
     if (sharing_ == Sharing::after_batch && !has_rest) sharing_ = Sharing::idle;
-    const bool is_ending = stop_ != OpId{} || was_cut_off_at_leave_.has_value();
-    if (sharing_ == Sharing::after_batch && (is_ending || now - last_sent_ >= quiet_after_burst))
-        share(Sharing::rest);
-    if (stop_ == OpId{} || sharing_ != Sharing::idle) return;
-    if (has_rest) return share(Sharing::at_stop);
-    context_.outputs.push_back(HandedOver{std::exchange(stop_, {}), Errc::ok});
+    const bool is_over = now - last_sent_ >= quiet_after_burst || stop_ != OpId{} || is_leaving();
+    if (sharing_ == Sharing::after_batch && is_over) share(Sharing::rest);
+    if (stop_ == OpId{} || sharing_ >= Sharing::batch) return;
+    if (has_rest && sharing_ == Sharing::idle) return share(Sharing::at_stop);
+    if (has_rest && context_.broadcasts.events() > 0) return;
+    sharing_ = Sharing::idle;
+    const Errc outcome = unconfirmed_.empty() ? Errc::ok : Errc::no_response;
+    context_.outputs.push_back(HandedOver{std::exchange(stop_, {}), outcome});
 }
 
 void EventOutbox::send_waiting(TimePoint now) {
@@ -119,7 +124,7 @@ void EventOutbox::forget_outdated(TimePoint now) {
     while (!unconfirmed_.empty() && unconfirmed_.begin()->first < first_in_state()) {
         const auto oldest = unconfirmed_.extract(unconfirmed_.begin());
         context_.drop(Limit::own_events, oldest.mapped().name);
-        if (oldest.mapped().is_gossiped && !was_cut_off_at_leave_.has_value()) continue;
+        if (oldest.mapped().is_gossiped && !is_leaving()) continue;
         ++lost_;
         last_loss_ = now;
     }
@@ -164,15 +169,17 @@ void EventOutbox::on_shared(TimePoint now, Reach reach) {
     MEMBERLIST_ASSERT(sharing_ >= Sharing::batch);
     const Sharing round = std::exchange(sharing_, Sharing::idle);
     if (reach.reached > 0) on_handed_over(round_clock_);
-    const Errc outcome = reach.reached > 0 ? Errc::ok : Errc::no_response;
-    if (round == Sharing::at_stop)
-        return context_.outputs.push_back(HandedOver{std::exchange(stop_, {}), outcome});
+    if (round == Sharing::at_stop) {
+        if (reach.reached > 0) context_.outputs.push_back(HandedOver{std::exchange(stop_, {})});
+        if (reach.reached == 0) sharing_ = Sharing::gossip_at_stop;
+        return;
+    }
+    if (reach.missed > 0 && warnings_.take(now))
+        context_.log(LogLevel::warn, counted(reach.missed, "member") +
+                                         " did not take a burst of user events over TCP in time");
     if (!reach.is_half()) {
         paused_until_ = now + sharing_pause;
-        held_since_.reset();
-        return context_.log(LogLevel::warn,
-                            "most members have not taken a burst of user events over TCP in time; for a "
-                            "minute, only gossip carries our events");
+        return held_since_.reset();
     }
     batch_start_ = round_clock_;
     if (round == Sharing::batch) sharing_ = Sharing::after_batch;

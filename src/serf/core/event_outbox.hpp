@@ -52,8 +52,9 @@ public:
 private:
     enum class Sharing : std::uint8_t {
         idle,
-        after_batch,  // no round is open, but the rest of a burst is to be shared once it ends
-        batch,        // this and the next states: a round is open
+        after_batch,     // the rest of a burst is to be shared once it ends
+        gossip_at_stop,  // the last round has reached nobody, so the stop waits for gossip
+        batch,           // this and the next states: a round is open
         rest,
         at_stop,
     };
@@ -66,6 +67,7 @@ private:
     bool may_share(TimePoint now) const;
     bool would_outdate_ungossiped() const;
     void share(Sharing round);
+    bool is_leaving() const { return was_cut_off_at_leave_.has_value(); }
     LamportTime first_in_state() const;
 
     Context& context_;
@@ -82,6 +84,7 @@ private:
     std::size_t sent_since_round_ = 0;
     std::optional<TimePoint> held_since_;  // since when events have waited without a break
     TimePoint paused_until_;
+    RateLimit warnings_{1, std::chrono::minutes(1)};
     OpId stop_{};  // zero unless a hand-over is under way
 
     std::size_t lost_ = 0;  // outdated before they were gossiped, or unconfirmed during the leave

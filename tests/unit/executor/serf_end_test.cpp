@@ -1,5 +1,6 @@
 // A Serf node or its context ends while the node's channel and async_ functions wait.
 #include <asio/use_future.hpp>
+#include <atomic>
 #include <future>
 #include <thread>
 
@@ -205,6 +206,25 @@ TEST_CASE("an event that is sent just before the last handle ends reaches a memb
     }
     while (!std::holds_alternative<serf::UserEvent>(events.next(patience).value().event)) continue;
     CHECK(peer.find_member("job").value().status != serf::MemberStatus::left);
+}
+
+TEST_CASE("the end of the last handle warns if nobody has taken the last event") {
+    std::atomic<bool> has_warned = false;
+    {
+        serf::Serf peer = serf::Serf::create(serf_config("peer")).value();
+        serf::Config config = serf_config("job");
+        config.node.probe_interval = 1h;
+        config.node.log_level = LogLevel::warn;
+        config.node.log = [&](const LogRecord& record) {
+            if (render(record).find("may have reached no other member") != std::string::npos)
+                has_warned = true;
+        };
+        serf::Serf job = serf::Serf::create(config).value();
+        REQUIRE(job.join({peer.local_member().address.to_string()}));
+        peer.shutdown();
+        REQUIRE(job.user_event("done"));
+    }
+    CHECK(has_warned);
 }
 
 TEST_CASE("a query does not stay open if its answer comes before async_query() has returned") {

@@ -202,6 +202,17 @@ TEST_CASE("a stop asks nobody if all events are confirmed, and fails if nobody t
     }
 }
 
+TEST_CASE("beside a silent member, a burst ends within the time that a destructor waits") {
+    Network network;
+    auto nodes = cluster(network, 4);
+    network.pause("n3", 1min);
+    send_jobs(nodes[0], 2'000);
+    const TimePoint began = network.now();
+    CHECK(stop(nodes[0]));
+    CHECK(network.now() - began < destructor_patience);
+    CHECK(nodes[1].notes->events.size() == 2'000);
+}
+
 TEST_CASE("a node that stops before its first join still gives its event to the cluster") {
     Network network;
     auto nodes = cluster(network, 3);

@@ -127,7 +127,7 @@ TEST_CASE("a burst is shared batch by batch, and its rest once it has ended") {
     CHECK(s.send(1'200) == 1'200);
     CHECK(s.reported == 504);
     REQUIRE(s.rounds.size() == 1);
-    CHECK(s.rounds[0].timeout == 2s);
+    CHECK(s.rounds[0].timeout < destructor_patience);
     s.end_round(63, 0);
     CHECK(s.reported == 1'008);
     s.end_round(63, 0);
@@ -198,12 +198,13 @@ TEST_CASE("after a round that has reached fewer than half, events go at once for
     s.send(1'100);
     SECTION("half is enough") {
         s.end_round(2, 2);
+        CHECK(s.warnings_with("2 members did not take") == 1);
         CHECK(s.rounds.size() == 2);
     }
     SECTION("fewer") {
         s.end_round(1, 3);
         CHECK(s.reported == 1'100);
-        CHECK(s.warnings_with("for a minute") == 1);
+        CHECK(s.warnings_with("3 members did not take") == 1);
         CHECK(s.send(1) == 0);
         s.gossip_all();
         s.now += 59s;
@@ -215,7 +216,7 @@ TEST_CASE("after a round that has reached fewer than half, events go at once for
     }
 }
 
-TEST_CASE("if rounds cannot keep up, they finish the accepted events, and then pause") {
+TEST_CASE("if rounds cannot keep up, they finish the accepted events, and pause if they are slow") {
     Sender s;
     s.send(1'600);
     s.now += 1'600ms;
@@ -223,14 +224,16 @@ TEST_CASE("if rounds cannot keep up, they finish the accepted events, and then p
     CHECK(s.send(1) == 1);
     s.now += 1'600ms;
     s.end_round(4, 0);
+    const bool is_slow = GENERATE(true, false);
+    s.now += is_slow ? 800ms : 100ms;
     CHECK(s.send(1) == 0);
     s.end_round(4, 0);
     s.gossip_after(1s);
     s.end_round(4, 0);
     CHECK(s.reported == 1'601);
     CHECK(s.core->stats().excess_messages == 0);
-    CHECK(s.send(600) == 512);
-    CHECK(s.rounds.size() == 4);
+    CHECK(s.send(600) == (is_slow ? 512 : 600));
+    CHECK(s.rounds.size() == (is_slow ? 4 : 5));
 }
 
 TEST_CASE("the events that wait for a round are still reported if the last peer leaves meanwhile") {
@@ -262,8 +265,21 @@ TEST_CASE("a stop shares the last events with 16 members, in a cluster of any si
     CHECK(s.rounds[0].members_max == 16);
     CHECK(s.stops.empty());
     s.end_round(expected == Errc::ok ? 1 : 0, 3);
+    CHECK(s.stops.empty() == (expected != Errc::ok));
+    s.gossip_all();
     CHECK(s.stops == std::vector{expected});
     CHECK(s.rounds.size() == 1);
+}
+
+TEST_CASE("if a stop's round reaches nobody, gossip can still save the events") {
+    Sender s;
+    s.send(1);
+    s.core->hand_over(s.now, OpId{7});
+    s.end_round(0, 4);
+    s.gossip_after(200ms);
+    s.echo(1, 1);
+    s.gossip_after(200ms);
+    CHECK(s.stops == std::vector{Errc::ok});
 }
 
 TEST_CASE("a stop waits for the rounds of a burst, and needs none of its own") {
