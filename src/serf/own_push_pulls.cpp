@@ -20,6 +20,7 @@ void end_dispute(RunningSerf& serf, const Member& claimant, const JoinSummary& a
 void join_on_our_own(RunningSerf& serf, const std::vector<SnapshotMember>& members,
                      Completion<JoinSummary> done) {
     std::vector<std::string> seeds;
+    seeds.reserve(members.size());
     for (const SnapshotMember& member : members)
         seeds.push_back((serf.config().requires_node_names ? member.name + '/' : "") + member.address);
     const JoinHooks none{.before = [] { return Result<void>(); }, .after = nullptr};

@@ -59,6 +59,19 @@ TEST_CASE("a hand-over lasts until the heir hangs up, because Go answers before 
     CHECK(node.is_over());
 }
 
+TEST_CASE("a round of sharing lasts until the member hangs up, too, or the next one would overtake it") {
+    Leaver node;
+    node.bench.endpoint.begin(node.bench.now, OpId{1}, endpoint::ShareState{2s, 64}, node.bench.out);
+    const StreamId stream = node.connect(0);
+    Bytes reply;
+    wire::encode_push_pull_header(false, 0, 0, reply);
+    node.bench.receive(stream, reply);
+    CHECK_FALSE(node.is_over());
+    node.bench.endpoint.on_stream_end(node.bench.now, stream, node.bench.out);
+    REQUIRE(node.is_over());
+    CHECK(node.bench.asked<endpoint::Finish>().at(0).reach.reached == 1);
+}
+
 TEST_CASE("a node whose name belongs to another one hands nothing over") {
     Record record;
     SwimScript s({}, {.delegate = &record});

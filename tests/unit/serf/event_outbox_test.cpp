@@ -218,7 +218,7 @@ TEST_CASE("after a round that has reached fewer than half, events go at once for
 
 TEST_CASE("if rounds cannot keep up, they finish the accepted events, and pause if they are slow") {
     Sender s;
-    s.send(1'600);
+    s.send(2'100);
     s.now += 1'600ms;
     s.end_round(4, 0);
     CHECK(s.send(1) == 1);
@@ -228,12 +228,14 @@ TEST_CASE("if rounds cannot keep up, they finish the accepted events, and pause 
     s.now += is_slow ? 800ms : 100ms;
     CHECK(s.send(1) == 0);
     s.end_round(4, 0);
+    CHECK(s.reported == 4 * 504);
+    s.end_round(4, 0);
     s.gossip_after(1s);
     s.end_round(4, 0);
-    CHECK(s.reported == 1'601);
+    CHECK(s.reported == 2'101);
     CHECK(s.core->stats().excess_messages == 0);
     CHECK(s.send(600) == (is_slow ? 512 : 600));
-    CHECK(s.rounds.size() == (is_slow ? 4 : 5));
+    CHECK(s.rounds.size() == (is_slow ? 5 : 6));
 }
 
 TEST_CASE("the events that wait for a round are still reported if the last peer leaves meanwhile") {
