@@ -136,10 +136,10 @@ void EventOutbox::forget_outdated(TimePoint now) {
 bool EventOutbox::must_wait(TimePoint now) const {
     if (context_.event_clock.now() < batch_start_ + batch_times_max) return false;
     if (sharing_ >= Sharing::batch) return true;
-    const bool are_many_old = unconfirmed_.size() >= shared_events_min &&
-                              unconfirmed_.begin()->first < first_in_state() + CoreLimits::history_slots / 4;
-    const bool is_at_risk = are_many_old || would_outdate_ungossiped();
-    return is_at_risk && sent_since_round_ >= shared_events_min && may_share(now);
+    if (sent_since_round_ < shared_events_min || !may_share(now)) return false;
+    const LamportTime old = first_in_state() + CoreLimits::history_slots / 4;  // soon outdated
+    const bool are_many = unconfirmed_.size() >= shared_events_min;
+    return (are_many && unconfirmed_.begin()->first < old) || would_outdate_ungossiped();
 }
 
 // The events that we have accepted before a pause for overload are still shared.

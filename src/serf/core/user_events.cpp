@@ -4,7 +4,6 @@
 #include <bit>
 
 #include "serf/core/codec.hpp"
-#include "serf/core/filters.hpp"
 
 namespace memberlist::serf {
 
