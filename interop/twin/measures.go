@@ -57,22 +57,22 @@ var measures = []measure{incomplete, incompleteTime, firstDetection, detectionTi
 
 // These are not judged. They count the occasions for which README.md accepts a cost.
 const (
-	meetings             measure = "meeting"
-	topicReceivers       measure = "topic-receiver"
-	lonelyTime           measure = "lonely-second"
-	missingTime          measure = "missing-second"
-	troubledTime         measure = "troubled-second"
-	blockedMeetings      measure = "blocked-meeting"
-	loneRestarts         measure = "lone-restart"
-	unknownSenders       measure = "unknown-sender"
-	doubtfulJoins        measure = "doubtful-join"
-	leaves               measure = "leave"
-	loadedPackets        measure = "loaded-packet"
-	unrepeatedBroadcasts measure = "unrepeated-broadcast"
+	meetings        measure = "meeting"
+	topicReceivers  measure = "topic-receiver"
+	lonelyTime      measure = "lonely-second"
+	missingTime     measure = "missing-second"
+	troubledTime    measure = "troubled-second"
+	blockedMeetings measure = "blocked-meeting"
+	loneRestarts    measure = "lone-restart"
+	unknownSenders  measure = "unknown-sender"
+	doubtfulJoins   measure = "doubtful-join"
+	leaves          measure = "leave"
+	loadedPackets   measure = "loaded-packet"
+	broadcasts      measure = "broadcast"
 )
 
 var everything = slices.Concat(measures, []measure{meetings, topicReceivers, lonelyTime, missingTime,
-	troubledTime, blockedMeetings, loneRestarts, unknownSenders, doubtfulJoins, leaves, loadedPackets, unrepeatedBroadcasts})
+	troubledTime, blockedMeetings, loneRestarts, unknownSenders, doubtfulJoins, leaves, loadedPackets, broadcasts})
 
 // The figures of one run. NaN means that the run cannot tell.
 type figures map[measure]float64
@@ -203,8 +203,8 @@ func (r *referee) onSend(p *process, s step) {
 	if s.verb == "topic" {
 		r.figures[topicReceivers] += float64(len(r.processes))
 	}
-	if s.verb == "broadcast" && !r.passesOn {
-		r.figures[unrepeatedBroadcasts]++
+	if s.verb == "broadcast" || s.verb == "topic" {
+		r.figures[broadcasts]++
 	}
 }
 
