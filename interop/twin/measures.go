@@ -106,11 +106,10 @@ type referee struct {
 	network      quality
 	hasLossyLink bool
 	wasSplit     bool
-	passesOn     bool
 }
 
 func measureRun(p plan, seen []observation) figures {
-	r := referee{cutOff: map[string]bool{}, figures: figures{}, passesOn: p.passesOn}
+	r := referee{cutOff: map[string]bool{}, figures: figures{}}
 	for _, s := range p.steps {
 		if s.verb == "measure" {
 			r.now = s.at // earlier times are discarded, and take long to add up in a large cluster
