@@ -148,7 +148,9 @@ void VirtualStreams::on_dial_accepted(std::uint64_t name, Connection& connection
     End& acceptor = connection.ends[1];
     connection.is_pending = false;
     std::optional<StreamId> id;
-    if (has_process(acceptor) && connection.ends[0].is_open) {
+    // The system keeps what a dialer has written and closed before the process gets to accept it.
+    const End& dialer = connection.ends[0];
+    if (has_process(acceptor) && (dialer.is_open || (dialer.is_finishing && dialer.left() > 0))) {
         const SocketAddress from = world_.host(connection.ends[0].host).address;
         world_.step(acceptor.host, [&](Endpoint& process, TimePoint now, Actions& out) {
             id = process.on_stream_accepted(now, from, out);
