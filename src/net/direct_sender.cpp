@@ -1,11 +1,8 @@
 #include "net/direct_sender.hpp"
 
 #include <algorithm>
-#include <asio/generic/stream_protocol.hpp>
-#include <asio/io_context.hpp>
-#include <asio/write.hpp>
-#include <limits>
 #include <new>
+#include <set>
 
 #include "base/assert.hpp"
 #include "base/counters.hpp"
@@ -22,9 +19,8 @@ namespace memberlist::net {
 
 namespace {
 
-// So many contexts are kept for later calls. Each has three descriptors, and opening them costs as
-// much as sending a small message.
-constexpr std::size_t spare_contexts_max = 4;
+// A shutdown interrupts a waiting call at once, but some systems cannot interrupt a dial.
+constexpr Duration longest_poll = std::chrono::milliseconds(250);
 
 // How long a written socket waits for its receiver to close: usually, and if its place is needed.
 constexpr Duration written_time_max = std::chrono::seconds(2);
@@ -32,67 +28,56 @@ constexpr Duration written_time_min = std::chrono::milliseconds(500);
 
 }  // namespace
 
-// The event loop in which one caller waits.
-class DirectSender::Context : public asio::io_context {
-public:
-    Context() : io_context(1) {}
-};
-
 // A socket of the system, which the child of a fork does not keep open.
 class DirectSender::OpenSocket {
 public:
     // The last argument holds off forks until the socket is listed.
-    explicit OpenSocket(int family_, const NoForks& = {})
-        : family(family_), handle(os::open_socket(family, SOCK_STREAM)) {
+    explicit OpenSocket(const SocketAddress& to_, const NoForks& = {})
+        : to(to_), family(os::address_family(to.ip)), handle(os::open_socket(family, SOCK_STREAM)) {
         if (handle == os::no_socket) throw std::system_error(os::last_socket_error());
         closed_in_children_.set(handle);
     }
     ~OpenSocket() {
         const NoForks no_forks;
-        if (handle != os::no_socket) os::close_socket(release());
+        closed_in_children_.reset();
+        os::close_socket(handle);
     }
     OpenSocket(const OpenSocket&) = delete;
     OpenSocket& operator=(const OpenSocket&) = delete;
 
-    os::Socket release() {
-        closed_in_children_.reset();
-        return std::exchange(handle, os::no_socket);
-    }
-
+    const SocketAddress to;
     const int family;
-    os::Socket handle;
+    const os::Socket handle;
     TimePoint written{};
 
 private:
     ClosedInChildren closed_in_children_;
 };
 
-// One call of send(). Its destructor gives the sender the call's counts, context and socket.
+// One call of send(). Its destructor gives the sender the call's counts and socket.
 class DirectSender::Call {
 public:
-    // `context` is in the sender's `in_use_`.
-    Call(DirectSender& sender, std::list<Context>::iterator context, TimePoint end)
-        : sender_(sender), context_(context), end_(end) {}
+    // `socket` is in the sender's `in_use_`.
+    Call(DirectSender& sender, std::list<OpenSocket>::iterator socket, TimePoint end)
+        : sender_(sender), socket_(socket), end_(end) {}
     ~Call();
     Call(const Call&) = delete;
     Call& operator=(const Call&) = delete;
 
     Result<Bytes> frame(BytesView payload);
-    // Throws std::system_error if the process has no descriptor left.
-    Result<void> deliver(const SocketAddress& to, BytesView framed);
+    Result<void> dial();
+    Result<void> write(BytesView framed);
 
 private:
-    using Stream = asio::generic::stream_protocol::socket;
-
-    Result<void> dial_and_write(Stream& stream, const os::RawAddress& to, BytesView framed);
-    Error interruption() const { return context_->stopped() ? Errc::shutting_down : Errc::timed_out; }
+    Result<void> await_room(TimePoint due) const;
+    Error interruption() const { return sender_.is_stopped_ ? Errc::shutting_down : Errc::timed_out; }
+    // A shutdown breaks the connection, so it is the cause of any error.
+    Error failure(std::error_code code) const { return sender_.is_stopped_ ? interruption() : code; }
 
     DirectSender& sender_;
-    const std::list<Context>::iterator context_;
+    const std::list<OpenSocket>::iterator socket_;
     const TimePoint end_;
     Counts counts_{.messages = 1};
-    std::list<OpenSocket> socket_;  // at most one; a list, so that handing it on cannot fail
-    // If so, the context has no handler left that refers to this call, and the socket may linger.
     bool is_written_ = false;
 };
 
@@ -111,71 +96,61 @@ Result<Bytes> DirectSender::Call::frame(BytesView payload) {
         counts_.encryptions = counters.encryptions;
         if (!is_complete) return is_complete.error();
         if (*is_complete) return framed.take();
-        if (context_->stopped() || steady_now() >= end_) return interruption();
+        if (sender_.is_stopped_ || steady_now() >= end_) return interruption();
     }
 }
 
-Result<void> DirectSender::Call::deliver(const SocketAddress& to, BytesView framed) {
+Result<void> DirectSender::Call::dial() {
     ++counts_.dials;
-    OpenSocket& socket = socket_.emplace_back(os::address_family(to.ip));
-    const auto raw = os::to_raw(to, socket.family);
+    const auto raw = os::to_raw(socket_->to, socket_->family);
     MEMBERLIST_ASSERT(raw.has_value());
-    // Asio only borrows the socket. If it cannot give it back, as on old versions of Windows, it
-    // closes the socket itself.
-    const auto take_back = [&](Stream* lent) {
-        std::error_code failed;
-        lent->release(failed);
-        if (!failed) return;
-        socket.release();
-        socket_.clear();
-    };
-    Stream stream(*context_, {socket.family, IPPROTO_TCP}, socket.handle);
-    const std::unique_ptr<Stream, decltype(take_back)> at_end(&stream, take_back);
-    return dial_and_write(stream, *raw, framed);
-}
-
-Result<void> DirectSender::Call::dial_and_write(Stream& stream, const os::RawAddress& to, BytesView framed) {
-    const Duration timeout = sender_.config_.streams.timeout;
-    TimePoint due = std::min(end_, steady_now() + timeout);
-    std::optional<std::error_code> outcome;
-    const auto on_connect = [&](std::error_code error) {
-        if (error) {
-            outcome = error;
-            return;
-        }
-        due = std::min(end_, steady_now() + 2 * timeout);
-        // Go's metric of sent bytes leaves out the label header.
-        counts_.bytes = framed.size() - wire::label_overhead(sender_.config_.frame.label);
-        os::set_option(stream.native_handle(), IPPROTO_TCP, TCP_NODELAY, 1);
-        // By default, Asio would make one call of the system for each 64 KiB.
-        const auto all_at_once = [](std::error_code failed, std::size_t) {
-            return failed ? 0 : std::numeric_limits<std::size_t>::max();
-        };
-        asio::async_write(stream, asio::const_buffer(framed.data(), framed.size()), all_at_once,
-                          [&](std::error_code failed, std::size_t) { outcome = failed; });
-    };
-    stream.async_connect({&to.storage, static_cast<std::size_t>(to.size), IPPROTO_TCP}, on_connect);
-    while (!outcome) {
-        if (context_->run_one_for(due - steady_now()) == 0) return interruption();
-    }
-    if (*outcome) return Error(os::socket_error(outcome->value()));
-    is_written_ = true;
+    const TimePoint due = steady_now() + sender_.config_.streams.timeout;
+    if (const auto error =
+            os::start_connecting(socket_->handle, &raw->storage, static_cast<std::size_t>(raw->size)))
+        return failure(error);
+    if (auto connected = await_room(due); !connected) return connected;
+    if (const auto error = os::connect_error(socket_->handle)) return failure(error);
     return {};
 }
 
+Result<void> DirectSender::Call::write(BytesView framed) {
+    const TimePoint due = steady_now() + 2 * sender_.config_.streams.timeout;
+    // Go's metric of sent bytes leaves out the label header.
+    counts_.bytes = framed.size() - wire::label_overhead(sender_.config_.frame.label);
+    os::set_option(socket_->handle, IPPROTO_TCP, TCP_NODELAY, 1);
+    while (true) {
+        const std::ptrdiff_t sent = os::send_some(socket_->handle, framed);
+        if (sent >= 0) {
+            framed = framed.subspan(static_cast<std::size_t>(sent));
+        } else if (const auto error = os::last_socket_error(); error != std::errc::operation_would_block) {
+            return failure(error);
+        }
+        is_written_ = framed.empty();
+        if (is_written_) return {};
+        if (auto ready = await_room(due); !ready) return ready;
+    }
+}
+
+Result<void> DirectSender::Call::await_room(TimePoint due) const {
+    for (pollfd state{socket_->handle, POLLOUT, 0};;) {
+        const Duration left = std::min(due, end_) - steady_now();
+        if (sender_.is_stopped_ || left <= Duration::zero()) return interruption();
+        const auto time = std::chrono::ceil<std::chrono::milliseconds>(std::min(left, longest_poll));
+        if (os::await_sockets({&state, 1}, time) > 0) return {};
+    }
+}
+
 DirectSender::Call::~Call() {
-    if (!is_written_) socket_.clear();
-    for (OpenSocket& socket : socket_) socket.written = steady_now();
     std::unique_lock lock(sender_.mutex_);
     for (const auto count : {&Counts::messages, &Counts::dials, &Counts::encryptions, &Counts::bytes})
         sender_.total_.*count += counts_.*count;
-    sender_.written_.splice(sender_.written_.end(), socket_);
-    if (sender_.written_.size() > sender_.written_max_) sender_.written_.pop_front();
-    if (is_written_ && sender_.spare_.size() < spare_contexts_max) {
-        sender_.spare_.splice(sender_.spare_.begin(), sender_.in_use_, context_);
+    if (is_written_) {
+        socket_->written = steady_now();
+        sender_.written_.splice(sender_.written_.end(), sender_.in_use_, socket_);
     } else {
-        sender_.in_use_.erase(context_);
+        sender_.in_use_.erase(socket_);
     }
+    if (sender_.written_.size() > sender_.written_max_) sender_.written_.pop_front();
     sender_.changed_.notify_all();
     if (std::exchange(sender_.is_tidy_up_due_, true)) return;
     try {
@@ -197,20 +172,18 @@ Result<void> DirectSender::send(const Node& to, BytesView payload, Duration time
     const TimePoint began = steady_now();
     const TimePoint end = deadline_after(began, timeout).value_or(TimePoint::max());
     std::unique_lock lock(mutex_);
-    wait_for_receivers(lock, began + (end - began) / 2);
+    wait_for_receiver(lock, to.address, began + (end - began) / 2);
     if (is_stopped_) return Errc::shutting_down;
     if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
     if (auto checked = endpoint::SendReliable::check(config_, to, payload.size()); !checked) return checked;
-    if (spare_.empty()) spare_.emplace_back();
-    in_use_.splice(in_use_.begin(), spare_, spare_.begin());
-    in_use_.front().restart();
-    const auto context = in_use_.begin();
+    const auto socket = in_use_.emplace(in_use_.end(), to.address);
     lock.unlock();
 
-    Call call(*this, context, end);
+    Call call(*this, socket, end);
     Result<Bytes> framed = call.frame(payload);
     if (!framed) return framed.error();
-    Result<void> delivered = call.deliver(to.address, *framed);
+    Result<void> delivered = call.dial();
+    if (delivered) delivered = call.write(*framed);
     config_.frame.buffers.give_back(*framed);
     return delivered;
 } catch (const std::system_error& error) {
@@ -219,18 +192,28 @@ Result<void> DirectSender::send(const Node& to, BytesView payload, Duration time
     return Errc::limit_exceeded;
 }
 
-// Waits until there is a place for one more written socket, or the oldest has had its time. A
-// caller that outran its receiver would otherwise close most sockets first, and use up the host's
-// ports.
-void DirectSender::wait_for_receivers(std::unique_lock<Mutex>& lock, TimePoint end) {
-    const auto is_full = [this] {
-        return !written_.empty() && written_.size() + in_use_.size() >= written_max_;
-    };
+// Waits until there is a place for one more written socket, or the receiver's oldest has had its
+// time. A caller that outran its receiver would otherwise close most sockets first, and use up the
+// host's ports.
+void DirectSender::wait_for_receiver(std::unique_lock<Mutex>& lock, const SocketAddress& to, TimePoint end) {
+    const auto is_full = [this] { return written_.size() + in_use_.size() >= written_max_; };
     while (is_full()) {
         close_finished();
-        if (!is_full() || steady_now() >= std::min(end, written_.front().written + written_time_min)) return;
-        if (changed_.wait_for(lock, std::chrono::milliseconds(1), [this] { return is_stopped_; })) return;
+        const auto since = is_full() ? backlog_since(to) : std::nullopt;
+        if (!since || steady_now() >= std::min(end, *since + written_time_min)) return;
+        if (changed_.wait_for(lock, std::chrono::milliseconds(1), [this] { return is_stopped_.load(); }))
+            return;
     }
+}
+
+// When the receiver's oldest socket was written, if it holds at least half of an even share of the
+// places. A receiver with fewer has not caused the shortage, so its callers do not wait.
+std::optional<TimePoint> DirectSender::backlog_since(const SocketAddress& to) const {
+    std::set<SocketAddress> receivers;
+    for (const OpenSocket& socket : written_) receivers.insert(socket.to);
+    const auto held = static_cast<std::size_t>(std::ranges::count(written_, to, &OpenSocket::to));
+    if (held == 0 || 2 * held * receivers.size() < written_max_) return std::nullopt;
+    return std::ranges::find(written_, to, &OpenSocket::to)->written;
 }
 
 // Any byte finishes a socket, too, because a receiver sends something only to refuse the message.
@@ -250,9 +233,8 @@ void DirectSender::close_finished() {
 void DirectSender::stop() {
     std::unique_lock lock(mutex_);
     is_stopped_ = true;
-    for (Context& context : in_use_) context.stop();
+    for (const OpenSocket& socket : in_use_) os::interrupt(socket.handle);
     changed_.wait(lock, [this] { return in_use_.empty(); });
-    spare_.clear();
     written_.clear();
 }
 

@@ -7,6 +7,7 @@
 // it, because the node's thread may be held up. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <list>
 #include <vector>
@@ -46,27 +47,26 @@ private:
         std::uint64_t encryptions = 0;
         std::uint64_t bytes = 0;
     };
-    class Context;
     class OpenSocket;
     class Call;
 
-    void wait_for_receivers(std::unique_lock<Mutex>& lock, TimePoint end);
+    void wait_for_receiver(std::unique_lock<Mutex>& lock, const SocketAddress& to, TimePoint end);
+    std::optional<TimePoint> backlog_since(const SocketAddress& to) const;
     void close_finished();
 
     const endpoint::EndpointConfig config_;
     const std::size_t written_max_;
     const std::function<void()> ask_for_tidy_up_;
 
-    mutable Mutex mutex_;        // guards the members below
-    Condition changed_;          // a call has ended, or the sender has stopped
-    std::list<Context> in_use_;  // one for each call of send() that is under way
-    std::list<Context> spare_;
+    mutable Mutex mutex_;            // guards the members below
+    Condition changed_;              // a call has ended, or the sender has stopped
+    std::list<OpenSocket> in_use_;   // one for each call of send() that is under way
     std::list<OpenSocket> written_;  // oldest first
     std::vector<pollfd> polled_;     // scratch, with room for `written_`
     Counts total_;
     Counts reported_;
     bool is_tidy_up_due_ = false;
-    bool is_stopped_ = false;
+    std::atomic<bool> is_stopped_ = false;  // calls also read it without the lock
 };
 
 }  // namespace memberlist::net

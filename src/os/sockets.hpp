@@ -133,6 +133,15 @@ std::error_code limit_unacknowledged(Socket socket, std::chrono::milliseconds ti
 // --- streams ---
 // Limits how long a blocking send may take. On Linux, the limit also holds for connecting.
 std::error_code limit_sending(Socket socket, std::chrono::seconds time);
+// Makes the socket non-blocking, and begins to connect it to `address`, which is a sockaddr. Once
+// the socket is writable, connect_error() has the outcome.
+std::error_code start_connecting(Socket socket, const void* address, std::size_t size);
+inline std::error_code connect_error(Socket socket) {
+    int number = 0;
+    socklen_t size = sizeof number;
+    const int result = ::getsockopt(socket, SOL_SOCKET, SO_ERROR, reinterpret_cast<char*>(&number), &size);
+    return result == 0 ? socket_error(number) : last_socket_error();
+}
 // Both return the number of bytes, or -1. Signals neither interrupt them nor result from them.
 std::ptrdiff_t send_some(Socket socket, BytesView bytes);
 std::ptrdiff_t receive_some(Socket socket, std::span<std::uint8_t> room);

@@ -127,6 +127,12 @@ std::error_code limit_sending(Socket socket, std::chrono::seconds time) {
     return is_set ? std::error_code() : last_socket_error();
 }
 
+std::error_code start_connecting(Socket socket, const void* address, std::size_t size) {
+    if (::fcntl(socket, F_SETFL, O_NONBLOCK) != 0) return last_socket_error();
+    const int result = ::connect(socket, static_cast<const sockaddr*>(address), static_cast<socklen_t>(size));
+    return result == 0 || errno == EINPROGRESS ? std::error_code() : last_socket_error();
+}
+
 std::ptrdiff_t send_some(Socket socket, BytesView bytes) {
     return uninterrupted([&] { return ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL); });
 }

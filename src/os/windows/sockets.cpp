@@ -155,6 +155,13 @@ std::error_code limit_sending(Socket socket, std::chrono::seconds time) {
                       static_cast<int>(std::chrono::milliseconds(time).count()));
 }
 
+std::error_code start_connecting(Socket socket, const void* address, std::size_t size) {
+    u_long is_on = 1;
+    if (::ioctlsocket(socket, static_cast<long>(FIONBIO), &is_on) != 0) return last_socket_error();
+    const int result = ::connect(socket, static_cast<const sockaddr*>(address), static_cast<int>(size));
+    return result == 0 || ::WSAGetLastError() == WSAEWOULDBLOCK ? std::error_code() : last_socket_error();
+}
+
 std::ptrdiff_t send_some(Socket socket, BytesView bytes) {
     return ::send(socket, reinterpret_cast<const char*>(bytes.data()), transfer_size(bytes.size()), 0);
 }

@@ -170,6 +170,22 @@ TEST_CASE("a written socket gives its place back as soon as its receiver has clo
     }));
 }
 
+TEST_CASE("the backlog of one receiver does not make calls to another one wait") {
+    SlowReceiver stalled, healthy;
+    net::DirectSender sender({}, 8, [] {});
+    // The oldest socket is still young after a call that has not waited, unless the host is busy.
+    CHECK(eventually([&] {
+        const auto began = std::chrono::steady_clock::now();
+        for (int i = 0; i < 8; ++i) REQUIRE(sender.send(stalled.node(), as_bytes("text"), no_timeout));
+        REQUIRE(sender.send(healthy.node(), as_bytes("text"), no_timeout));
+        const bool has_waited = std::chrono::steady_clock::now() - began >= 500ms;
+        for (int i = 0; i < 8; ++i) stalled.accept();
+        healthy.accept();
+        REQUIRE(eventually([&] { return !sender.tidy_up({}); }));
+        return !has_waited;
+    }));
+}
+
 TEST_CASE("a sender that has outrun its receiver waits for a while, and then closes its oldest socket") {
     SlowReceiver receiver;
     int asked = 0;
