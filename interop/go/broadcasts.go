@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -35,6 +36,10 @@ func (n *Node) Broadcast(topic, key string, payload []byte) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	g := &n.gossip
+	if isFromFuture(g.number) { // our clock has been set back
+		g.queue = slices.DeleteFunc(g.queue, (*broadcast).isOwn)
+		g.number = uint64(time.Now().UnixMicro())
+	}
 	if slices.ContainsFunc(g.queue, func(b *broadcast) bool { return b.isOwn() && g.number-b.number >= maxNumberSpread }) {
 		return ErrBusy
 	}
@@ -42,6 +47,11 @@ func (n *Node) Broadcast(topic, key string, payload []byte) error {
 	e := envelope{kind: kindBroadcast, topic: topic, key: key, sender: n.config.Name, number: g.number, payload: payload}
 	g.add(&broadcast{id: broadcastKey{nil, topic, key}, number: e.number, message: e.encode()})
 	return nil
+}
+
+// isFromFuture reports whether members with our clock drop a broadcast with this number.
+func isFromFuture(number uint64) bool {
+	return number > uint64(time.Now().Add(maxClockLead).UnixMicro())
 }
 
 // packetRoom returns the size of the largest payload on this topic that fits a packet.
@@ -126,8 +136,14 @@ func (g *gossip) advanceKey(id broadcastKey, number uint64) bool {
 // admitBroadcast reports whether the broadcast is new, and then passes it on. It needs n.mu.
 func (n *Node) admitBroadcast(sender *member, e envelope) bool {
 	id := broadcastKey{sender, e.topic, e.key}
-	if e.sender == n.config.Name || e.number > uint64(time.Now().Add(maxClockLead).UnixMicro()) ||
-		!sender.seen.add(e.number) || (e.key != "" && !n.gossip.advanceKey(id, e.number)) {
+	if e.sender == n.config.Name || isFromFuture(e.number) {
+		return false
+	}
+	if isFromFuture(sender.seen.highest) { // our clock has been set back, too
+		sender.seen = window{}
+		maps.DeleteFunc(n.gossip.newest, func(key broadcastKey, _ keyState) bool { return key.sender == sender })
+	}
+	if !sender.seen.add(e.number) || (e.key != "" && !n.gossip.advanceKey(id, e.number)) {
 		return false
 	}
 	if message := e.encode(); len(message) < n.config.UDPBufferSize {

@@ -60,7 +60,7 @@ func (q *packetQueue) add(packet *memberlist.Packet) {
 }
 
 func (n *Node) sortPackets() {
-	t, reader := n.transport, packetReader{config: &n.config}
+	t, reader := n.transport, packetReader{config: &n.config, onLeave: n.excuseSendsTo}
 	_, hasOwnSockets := t.NodeAwareTransport.(*sockets)
 	for {
 		var packet *memberlist.Packet

@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -30,8 +32,9 @@ const (
 // A handler of requests or messages must call Leave in a new goroutine, or it waits for itself.
 //
 // If its time is too short, the node has left anyway. The error then matches
-// [context.DeadlineExceeded], and says what was given up. Sends and requests do not fail the leave
-// if the other member has failed or left, or answers no ping. Leave also fails with [ErrShutdown].
+// [context.DeadlineExceeded], and says what was given up. A send that fails meanwhile counts, too,
+// unless its member has announced its own leave. A request does not count if the other member has
+// failed or left, or answers no ping. Leave also fails with [ErrShutdown].
 func (n *Node) Leave(timeout time.Duration) error {
 	began, whole, half := time.Now(), n.ctx, n.ctx
 	if timeout > 0 {
@@ -46,7 +49,7 @@ func (n *Node) Leave(timeout time.Duration) error {
 		return ErrShutdown // memberlist would panic
 	}
 	var lost losses
-	unfinished := n.judgeOpenWork()
+	unfinished := n.judgeOpenRequests()
 	lost.add(n.unsentBroadcasts(), "queued broadcasts")
 
 	rest := time.Duration(0)
@@ -62,8 +65,8 @@ func (n *Node) Leave(timeout time.Duration) error {
 	if n.ctx.Err() != nil {
 		return ErrShutdown
 	}
-	lost.add(int(unfinished.requests.Load()), "open requests")
-	lost.add(int(unfinished.sends.Load()), "unsent messages")
+	lost.add(int(unfinished.count.Load()), "open requests")
+	lost.add(n.lostSends(), "unsent messages")
 	lost.add(n.inbox.unhandledUpTo(last), "received messages")
 	if len(lost) == 0 {
 		return nil
@@ -84,6 +87,8 @@ func (l *losses) add(count int, what string) {
 type work struct {
 	member string // the other side; empty while RequestOwner has chosen none
 	isSend bool
+	// The member has announced its own leave, so it wants no more messages.
+	isExcused bool
 }
 
 // beginWork has Leave wait for endWork. It returns false if the node is leaving already, so that a
@@ -113,6 +118,46 @@ func (n *Node) endWork(w *work) {
 	}
 }
 
+// endSend is endWork for a send, which a leave counts if it has failed without being canceled.
+func (n *Node) endSend(w *work, err error) {
+	n.mu.Lock()
+	if err != nil && !errors.Is(err, context.Canceled) && n.isLeaving.Load() {
+		n.failedSends = append(n.failedSends, w)
+	}
+	n.mu.Unlock()
+	n.endWork(w)
+}
+
+// excuseSendsTo also covers the sends that have failed, because a member's port can close before we
+// hear of its leave.
+func (n *Node) excuseSendsTo(member string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for w := range n.awaitedWork() {
+		w.isExcused = w.isExcused || w.member == member && member != n.config.Name
+	}
+}
+
+func (n *Node) lostSends() (count int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for w := range n.awaitedWork() {
+		if w.isSend && !w.isExcused {
+			count++
+		}
+	}
+	return count
+}
+
+// awaitedWork returns the open work and the sends that have failed during the leave. It needs n.mu.
+func (n *Node) awaitedWork() map[*work]struct{} {
+	all := maps.Clone(n.openWork)
+	for _, w := range n.failedSends {
+		all[w] = struct{}{}
+	}
+	return all
+}
+
 func (n *Node) finishOwnWork(ctx context.Context) {
 	n.mu.Lock()
 	n.isLeaving.Store(true)
@@ -139,40 +184,33 @@ func (n *Node) hasOpenWork(countsRequests bool) bool {
 	return false
 }
 
-// unfinishedWork counts what a leave has given up although the other side is well. The counts are
-// complete once no ping is open.
-type unfinishedWork struct{ requests, sends, openPings atomic.Int64 }
+// unfinishedRequests counts those that a leave has given up although the other side is well. The
+// count is complete once no ping is open.
+type unfinishedRequests struct{ count, openPings atomic.Int64 }
 
-// judgeOpenWork pings each member with open work, because memberlist does not tell whom it
+// judgeOpenRequests pings each member with open requests, because memberlist does not tell whom it
 // suspects. It does not wait for the answers, which would delay the announcement.
-func (n *Node) judgeOpenWork() *unfinishedWork {
+func (n *Node) judgeOpenRequests() *unfinishedRequests {
 	n.mu.Lock()
-	byMember := map[string][]work{}
+	byMember := map[string]int64{}
 	for w := range n.openWork {
-		byMember[w.member] = append(byMember[w.member], *w)
+		if !w.isSend {
+			byMember[w.member]++
+		}
 	}
 	n.mu.Unlock()
-	u := &unfinishedWork{}
+	u := &unfinishedRequests{}
 	for member, open := range byMember {
-		count := func() {
-			for _, w := range open {
-				if w.isSend {
-					u.sends.Add(1)
-				} else {
-					u.requests.Add(1)
-				}
-			}
-		}
 		if member == "" || member == n.config.Name {
-			count()
+			u.count.Add(open)
 			continue
 		}
-		n.logger.Printf("[WARN] cluster: Leaving with %d open requests or sends that involve %q", len(open), member)
+		n.logger.Printf("[WARN] cluster: Leaving with %d open requests that involve %q", open, member)
 		u.openPings.Add(1)
 		go func() {
 			defer u.openPings.Add(-1)
 			if n.acks(member) {
-				count()
+				u.count.Add(open)
 			}
 		}()
 	}

@@ -151,11 +151,11 @@ func TestLaterBroadcastsDoNotStarveThoseThatALeaveWaitsFor(t *testing.T) {
 	})
 }
 
-func TestAnUnfinishedSendFailsALeaveOnlyIfItsMemberIsWell(t *testing.T) {
-	for _, state := range []string{"well", "silent", "gone"} {
+func TestAnUnfinishedSendFailsALeaveUnlessItsMemberHasLeft(t *testing.T) {
+	for _, state := range []string{"well", "silent", "failed", "left"} {
 		simulate(t, func(w *network) {
 			patient := func(c *memberlist.Config) { c.TCPTimeout, c.ProbeInterval = 30*time.Second, time.Hour }
-			w.start("a", Options{}, patient)
+			a := w.start("a", Options{}, patient)
 			w.start("c", Options{}, patient)
 			b := w.start("b", Options{}, patient)
 			w.shapeStreamsTo("a", func(net.Conn) net.Conn {
@@ -168,14 +168,31 @@ func TestAnUnfinishedSendFailsALeaveOnlyIfItsMemberIsWell(t *testing.T) {
 				w.givesUp(b.Leave(10*time.Second), "1 unsent messages")
 			case "silent":
 				w.isolate("a")
-				w.ok(b.Leave(10 * time.Second))
-			case "gone":
+				w.givesUp(b.Leave(10*time.Second), "1 unsent messages")
+			case "failed":
 				b.onLeave("a")
+				w.givesUp(b.Leave(0), "1 unsent messages")
+				expect(w, []bool{time.Since(began) < 5*time.Second}, true)
+			case "left":
+				w.ok(a.Leave(0))
 				w.ok(b.Leave(0))
 				expect(w, []bool{time.Since(began) < 5*time.Second}, true)
 			}
 		})
 	}
+}
+
+func TestASendThatFailsDuringALeaveFailsIt(t *testing.T) {
+	simulate(t, func(w *network) {
+		_, b := w.start("a", Options{}), w.start("b", Options{})
+		w.shapeStreamsTo("a", func(net.Conn) net.Conn {
+			unread, _ := net.Pipe()
+			return unread
+		})
+		sent := inBackground(func() error { return b.Send(w.within(time.Second), "a", "t", []byte(large)) })
+		w.givesUp(b.Leave(time.Minute), "1 unsent messages")
+		w.fails(<-sent, context.DeadlineExceeded)
+	})
 }
 
 func TestALeaveWithoutATimeoutWaitsForASlowSend(t *testing.T) {

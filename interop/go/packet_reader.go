@@ -20,6 +20,8 @@ type packetReader struct {
 	config *memberlist.Config
 	handle codec.MsgpackHandle
 	lzw    lzw.Reader // is reused, because its tables take 20 kB
+	// onLeave, if set, hears of each leave in a packet. NotifyLeave does not tell it from a failure.
+	onLeave func(member string)
 }
 
 // envelopesOf returns the user messages of a packet if it is valid and all of them have envelopes.
@@ -30,6 +32,9 @@ func (r *packetReader) envelopesOf(packet []byte) [][]byte {
 	if len(data) > 0 && data[0] == packetCompound {
 		parts = splitCompound(data[1:])
 	}
+	for _, part := range parts {
+		r.noteLeave(part)
+	}
 	for i, part := range parts {
 		if len(part) == 0 || part[0] != packetUser || !bytes.HasPrefix(part[1:], []byte(magic)) {
 			return nil
@@ -37,6 +42,16 @@ func (r *packetReader) envelopesOf(packet []byte) [][]byte {
 		parts[i] = part[1:]
 	}
 	return parts
+}
+
+func (r *packetReader) noteLeave(message []byte) {
+	if r.onLeave == nil || len(message) == 0 || message[0] != packetDead {
+		return
+	}
+	var dead struct{ Node, From string }
+	if codec.NewDecoderBytes(message[1:], &r.handle).Decode(&dead) == nil && dead.Node == dead.From {
+		r.onLeave(dead.Node)
+	}
 }
 
 // open checks the label and decrypts. Like the steps below, it returns nil if it fails.

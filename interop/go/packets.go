@@ -11,6 +11,7 @@ import (
 )
 
 const (
+	packetDead     = 5
 	packetCompound = 7
 	packetUser     = 8
 	packetChecksum = 12

@@ -55,12 +55,12 @@ type Message struct {
 // It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrBusy], [ErrShutdown], or the error of
 // the context or the transport. After [ErrStream] or an error of the context, the message may have
 // arrived.
-func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) error {
+func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) (err error) {
 	if err := checkTopic(topic); err != nil {
 		return err
 	}
 	if w := (&work{member: member, isSend: true}); n.beginWork(w) {
-		defer n.endWork(w)
+		defer func() { n.endSend(w, err) }()
 	}
 	ctx, cancel := n.untilShutdown(ctx)
 	defer cancel()
