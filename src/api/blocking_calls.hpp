@@ -1,26 +1,29 @@
 // How a thread waits for an operation of a node.
 //
-// The node itself ends an operation at its timeout. But the node stands still while a callback
-// waits for a lock that the caller holds, or while no thread runs the node's executor. So the
-// caller watches the timeout, too, and gives up a little later. The caller cancels nothing: a leave
-// must still be announced, and the timeout ends the operation once the node runs again. So an
-// operation must not refer to its caller's stack.
+// A caller that gives up (net/await_engine.hpp) cancels nothing: a leave must still be announced,
+// and the operation goes on once the node runs again. So it must not refer to its caller's stack.
 #pragma once
 
 #include <string_view>
 
 #include "api/running_node.hpp"
+#include "net/await_engine.hpp"
 
 namespace memberlist::api {
 
 // A function that starts an operation and returns its timeout. The operation ends by calling
-// `done`. If there is a timeout, that call may come after the caller has stopped waiting.
+// `done`. That call may come after the caller has stopped waiting.
 using StartOperation = FunctionRef<Duration(RunningNode::Done done)>;
 
 // Starts an operation and blocks until it ends. Fails with the operation's error or with
 // `timed_out`. Called from a callback, it fails with `would_deadlock`, and the error's text
 // recommends `alternative`.
-Result<endpoint::Finish> wait_for(RunningNode& node, std::string_view alternative, StartOperation start);
+Result<endpoint::Finish> wait_for(RunningNode& node, std::string_view alternative, StartOperation start,
+                                  net::GiveUp give_up = net::GiveUp::if_stuck);
+
+inline Result<void> without_value(const Result<endpoint::Finish>& finish) {
+    return finish ? Result<void>() : finish.error();
+}
 
 // Like wait_for(), for a join. If the caller gives up, it gets the summary of what has been joined
 // so far, and a join that has not begun by then is dropped.
@@ -37,8 +40,9 @@ Result<void> send_reliable(RunningNode& node, const Node& to, BytesView payload,
 // call of the filter that is in progress.
 Result<endpoint::Finish> wait_for_owner(RunningNode& node, OwnerRequests::Arguments arguments);
 
-// Whether the node is sure to run while the calling thread waits for it.
-bool runs_while_caller_waits(const RunningNode& node);
+// Like wait_for(), for send(). The message is dropped if the caller gives up before the node has
+// begun to send it.
+Result<void> wait_for_send(const Memberlist& node, messaging::Outgoing message, Duration timeout);
 
 // For a node that is about to stop: calls `start`, and waits for what it begins for up to
 // `patience`. Fails at once if nothing could run the node meanwhile.

@@ -108,7 +108,7 @@ Result<void> wait_before_stop(const Memberlist& node, Duration patience,
 }
 
 void report_in_turn(const Memberlist& node, std::size_t bytes, std::function<void()> report) {
-    api::RunningNode::of(node).messenger().waiting_messages().on_layer_event(bytes, std::move(report));
+    api::RunningNode::of(node).waiting_messages().on_layer_event(bytes, std::move(report));
 }
 
 void warn_in_log_of(const Memberlist& node, std::string text) {
@@ -116,6 +116,10 @@ void warn_in_log_of(const Memberlist& node, std::string text) {
     running.engine().post([&running, text = std::move(text)](std::error_code refused) {
         if (!refused) running.log().warn("{error}", {{"error", Error{Errc::remote_error, text}}});
     });
+}
+
+bool is_leave_announced(const Memberlist& node) {
+    return api::RunningNode::of(node).leave_steps().was_announced();
 }
 
 bool could_hold_up(const Memberlist& node) {

@@ -14,16 +14,24 @@ constexpr Duration pause_after_lack_of_memory = std::chrono::milliseconds(10);
 
 }  // namespace
 
-void TurnScheduler::wake() try {
+// A turn and a timer stand in for each other if memory runs out, because nothing else may wake an
+// idle node.
+void TurnScheduler::wake() {
+    if (!post_turn()) set_timer(node_.engine().now() + pause_after_lack_of_memory);
+}
+
+bool TurnScheduler::post_turn() try {
     State state = state_;
     do {
-        if (state == State::posted || state == State::stopped) return;
+        if (state == State::posted || state == State::stopped) return true;
     } while (!state_.compare_exchange_weak(state, State::posted));
     node_.engine().post([self = shared_from_this()](std::error_code refused) {
         refused ? self->taker_.on_stopped() : self->take_turn();
     });
+    return true;
 } catch (const std::bad_alloc&) {
-    change_state(State::posted, State::idle);  // the next call of wake() tries again
+    change_state(State::posted, State::idle);
+    return false;
 }
 
 // The timer is only ever moved to an earlier time. Under load, postponing the timer would cost more
@@ -31,7 +39,7 @@ void TurnScheduler::wake() try {
 void TurnScheduler::wake_at(TimePoint due) {
     if (due >= timer_due_.load() || state_ == State::stopped) return;
     if (due == turn_at_once || due <= node_.engine().now()) return wake();
-    set_timer(due);
+    if (!set_timer(std::min(due, node_.engine().now() + longest_timer))) post_turn();
 }
 
 void TurnScheduler::take_turn() {
@@ -49,9 +57,9 @@ void TurnScheduler::take_turn() {
 
 // The node is called without our lock held, because a node that has stopped ends the timer at once,
 // and on_timer() takes the lock.
-void TurnScheduler::set_timer(TimePoint due) {
+bool TurnScheduler::set_timer(TimePoint due) {
     std::unique_lock lock(timer_mutex_);
-    if (due >= timer_due_.load()) return;
+    if (due >= timer_due_.load()) return true;
     const OpId timer = node_.reserve();
     const OpId replaced = std::exchange(timer_, timer);
     timer_due_ = due;
@@ -62,8 +70,10 @@ void TurnScheduler::set_timer(TimePoint due) {
                     [self = shared_from_this(), timer](std::error_code error, const endpoint::Finish&) {
                         self->on_timer(timer, error);
                     });
+        return true;
     } catch (const std::bad_alloc&) {
-        forget_timer(timer);  // the next call of wake_at() tries again
+        forget_timer(timer);
+        return false;
     }
 }
 

@@ -32,7 +32,9 @@ private:
 
     bool change_state(State from, State to) { return state_.compare_exchange_strong(from, to); }
     void take_turn();
-    void set_timer(TimePoint due);
+    // These two return false if memory has run out.
+    bool post_turn();
+    bool set_timer(TimePoint due);
     void on_timer(OpId timer, std::error_code error);
     void forget_timer(OpId timer);
 

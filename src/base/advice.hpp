@@ -68,17 +68,6 @@ inline std::string port_advice(std::uint16_t port) {
 // An Error has only a code and a text. Where advice depends on more than the code, the function
 // that makes the error and the function that gives the advice share one of these names.
 
-// How a `limit_exceeded` begins if `limits.state_bytes` is not the limit to raise. The last two
-// texts are Go's.
-inline constexpr const char* held_bytes_exceeded = "streams hold too many bytes";
-inline constexpr const char* node_count_exceeded = "number of nodes in header";
-inline constexpr const char* sealed_bytes_exceeded = "remote node state is larger than limit";
-
-// Part of a `message_too_large` if a user event or a query is above its configured size. The texts
-// are Serf's.
-inline constexpr const char* user_event_size_exceeded = "exceeds configured limit of";
-inline constexpr const char* query_size_exceeded = "query exceeds limit of";
-
 // Ends a `bind_failed` if the host has no private address. The agent appends its option.
 inline constexpr const char* advertise_advice = "set the address to advertise";
 

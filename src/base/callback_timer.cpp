@@ -71,12 +71,17 @@ std::optional<CallbackKind> CallbackTimer::switch_to(std::optional<CallbackKind>
 }
 
 CallbackTimer::Call::Call(CallbackKind kind) : timer_(current_timer) {
+    if (timer_ != nullptr && timer_->running_callback() == 0) {
+        outermost_ = timer_;
+        timer_->running_callback_.store(++timer_->callbacks_, std::memory_order_relaxed);
+    }
     if (timer_ != nullptr && kind == CallbackKind::metrics_sink && !timer_->times_metrics_) timer_ = nullptr;
     if (timer_ != nullptr) outer_ = timer_->switch_to(kind);
 }
 
 CallbackTimer::Call::~Call() {
     if (timer_ != nullptr) timer_->switch_to(outer_);
+    if (outermost_ != nullptr) outermost_->running_callback_.store(0, std::memory_order_relaxed);
 }
 
 }  // namespace memberlist

@@ -3,10 +3,11 @@
 //
 // A stretch is one step or one posted command, such as a turn, with all that it calls. Each node
 // with a real engine has one timer. The virtual network has none, and so stays deterministic. Not
-// thread-safe.
+// thread-safe, except for running_callback().
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -35,6 +36,9 @@ public:
     // node that expired at `due`.
     void on_deadline(TimePoint now, TimePoint due);
 
+    // Numbers the outermost callbacks from 1, and returns the number of the one that runs, or 0.
+    std::uint64_t running_callback() const { return running_callback_.load(std::memory_order_relaxed); }
+
     // While this object exists, this thread's time counts for a callback of `kind`. If that
     // callback causes another, such as a log sink, each is charged only its own time. Has no effect
     // outside measure().
@@ -46,7 +50,8 @@ public:
         Call& operator=(const Call&) = delete;
 
     private:
-        CallbackTimer* timer_;  // null if the call is not timed
+        CallbackTimer* timer_;                // null if the call is not timed
+        CallbackTimer* outermost_ = nullptr;  // set if no other call encloses this one
         std::optional<CallbackKind> outer_;
     };
 
@@ -65,6 +70,8 @@ private:
     const Duration spent_max_;
     const std::function<TimePoint()> now_;
     std::optional<CallbackKind> running_;  // the innermost callback
+    std::uint64_t callbacks_ = 0;
+    std::atomic<std::uint64_t> running_callback_ = 0;
     TimePoint last_switch_{};
     Times in_stretch_;
     Times since_deadline_;

@@ -71,6 +71,8 @@ public:
     // encryption or compression could not be read. It does not answer errors in the label or in the
     // message, nor a stream that ended too early. A dialer answers nothing.
     bool error_is_answered() const { return answers_error_; }
+    // Whether that error is about a limit that wire::Limits::accept_states_of() raises.
+    bool is_state_too_large() const { return is_state_too_large_; }
 
 private:
     enum class Stage : std::uint8_t {
@@ -103,6 +105,7 @@ private:
     Result<std::optional<wire::StreamMessage>> decode_push_pull();
 
     BytesView unread() const { return received_.view().subspan(label_bytes_); }
+    bool has_hit_state_limit() const;
     void note_type(BytesView message);
     Error answered(Error error);
 
@@ -111,6 +114,7 @@ private:
     StreamRole role_;
     Stage stage_;
     bool answers_error_ = false;
+    bool is_state_too_large_ = false;
     bool is_keep_request_ = false;
     std::optional<std::size_t> announced_bytes_;  // until take_announced_bytes() is called
     std::optional<std::uint8_t> message_type_;

@@ -20,6 +20,7 @@ void MessageQueue::end(MessageId message_id, Outcome outcome) {
     outcome.message_id = message_id;
     outcome.kind = message.kind;
     outcome.stage = message.stage;
+    outcome.is_post = message.is_post();
     if (outcome.error.code) outcome.member = message.to.name;
     // A message that waits for its handler at the member is not lost when we stop following it.
     const bool has_arrived = message.stage == Stage::held && outcome.error.code == Errc::shutting_down;

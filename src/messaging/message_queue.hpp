@@ -70,9 +70,9 @@ struct Outgoing {
     }
     // Whether this is a message of post() that has not been seen to arrive. No call would report
     // its loss.
-    bool is_open_post() const {
-        return kind == Kind::message && traffic == Traffic::application && operation == OpId{} &&
-               stage != Stage::held;
+    bool is_open_post() const { return is_post() && stage != Stage::held; }
+    bool is_post() const {
+        return kind == Kind::message && traffic == Traffic::application && operation == OpId{};
     }
     // Whether the library may choose between a packet and a stream for this message.
     bool may_take_either_path() const { return mode == SendMode::automatic && fit != Fit::too_large; }
@@ -107,6 +107,7 @@ struct Outcome {
     StatusCode status = StatusCode::accepted;
     Kind kind = Kind::message;
     Stage stage = Stage::unsent;
+    bool is_post = false;
 };
 
 class MessageQueue {

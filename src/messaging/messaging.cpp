@@ -37,10 +37,11 @@ void Messaging::begin_drain(TimePoint now, TimePoint end_of_patience, TimePoint 
         drain_->deadline = std::min(drain_->deadline, deadline);
         return;
     }
+    drain_ = {.began = now, .end_of_patience = end_of_patience, .deadline = deadline, .last = last_ids()};
+    failed_posts_.emplace();
     calls_.end_background();
     responder_.begin_drain(now);
     enclosed_.begin_drain(now);
-    drain_ = {.began = now, .end_of_patience = end_of_patience, .deadline = deadline, .last = last_ids()};
 }
 
 bool Messaging::has_work_for(TimePoint now, Drain& drain) {
@@ -74,20 +75,20 @@ bool Messaging::is_drained(TimePoint now) {
     return drain_ && (now >= drain_->deadline || !has_work_for(now, *drain_));
 }
 
-Unsent Messaging::end_drain(TimePoint now) {
+std::size_t Messaging::end_drain(TimePoint now) {
     const std::optional<Drain> drain = std::exchange(drain_, std::nullopt);
     responder_.end_drain();
     enclosed_.end_drain();
-    if (!drain || now < drain->end_of_patience) return {};
+    if (!drain || now < drain->end_of_patience) return 0;
     // Messages and broadcasts that are newer than those of the drain have had little time, so they
     // go on while the leave is announced. So do answers, because their requests were handled.
-    const bool drops_broadcasts = has_broadcasts_for_members(drain->last.broadcast);
-    Unsent lost = unsent(drain->last);
+    const std::size_t broadcasts =
+        has_broadcasts_for_members(drain->last.broadcast) ? broadcasts_.drop_unsent() : 0;
     const auto is_dropped = [](const Outgoing& message) { return message.kind != Kind::answer; };
     const std::size_t messages = outbox_.fail_if(Errc::shutting_down, is_dropped, drain->last.message);
-    report_drops("leave()", messages, drops_broadcasts ? broadcasts_.drop_unsent() : 0);
+    report_drops("leave()", messages, broadcasts);
     responder_.fail_all(now);
-    return lost;
+    return broadcasts;
 }
 
 bool Messaging::has_open_posts(MessageId last) const {
@@ -96,14 +97,22 @@ bool Messaging::has_open_posts(MessageId last) const {
     });
 }
 
-Unsent Messaging::unsent(LastIds last) const {
-    Unsent found;
-    outbox_.has_any_up_to(last.message, [&](const Outgoing& message) {
-        if (message.is_open_post() && is_for_alive_member(message)) ++found.posts[message.to.name];
+bool Messaging::wants_posts(const std::string& member) const {
+    return member == context_.name || !receiver_.has_left(member);
+}
+
+std::size_t Messaging::lost_posts() const {
+    if (!failed_posts_) return 0;
+    std::size_t count = 0;
+    for (const auto& [member, failed] : *failed_posts_) count += failed;
+    for (const Outcome& unreported : outbox_.outcomes()) {
+        if (unreported.is_post && wants_posts(unreported.member)) ++count;
+    }
+    outbox_.has_any_up_to(every_message, [&](const Outgoing& message) {
+        if (message.is_open_post() && wants_posts(message.to.name)) ++count;
         return false;
     });
-    if (has_broadcasts_for_members(last.broadcast)) found.broadcasts = broadcasts_.unsent_count();
-    return found;
+    return count;
 }
 
 void Messaging::stop() {
@@ -141,11 +150,18 @@ void Messaging::on_dialed_frame(TimePoint now, StreamId connection, const Socket
     context_.counters.count<&Stats::user_messages_received>();
 }
 
+void Messaging::on_joined(TimePoint now, const std::string& member) {
+    outbox_.on_joined(now, member);
+    receiver_.on_joined(now, member);
+}
+
 void Messaging::on_gone(TimePoint now, const NodeLeft& event) {
     calls_.on_gone(now, event.node.name, event.graceful);
     outbox_.on_gone(now, event.node.name, event.graceful);
     responder_.on_gone(now, event.node.name);
     receiver_.on_gone(now, event);
+    // A member's port can close before we hear of its leave.
+    if (failed_posts_ && !wants_posts(event.node.name)) failed_posts_->erase(event.node.name);
 }
 
 void Messaging::expire(TimePoint now) {
@@ -184,6 +200,7 @@ void Messaging::report(const Outcome& outcome) {
         sends_.erase(send);
         return context_.host.finish(outcome.operation, std::move(error), {});
     }
+    if (failed_posts_ && outcome.is_post && wants_posts(outcome.member)) ++(*failed_posts_)[outcome.member];
     context_.counters.count<&Stats::posts_failed>();
     // An expired answer is not logged: its caller has seen its own timeout, and under overload
     // there are many.

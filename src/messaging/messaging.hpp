@@ -13,13 +13,6 @@
 
 namespace memberlist::messaging {
 
-// The application's posts and broadcasts that have not gone out. Those for members that are
-// suspected or gone are left out, because no wait would deliver them.
-struct Unsent {
-    std::map<std::string, std::size_t> posts;  // by member
-    std::size_t broadcasts = 0;
-};
-
 // The ids of the latest message and the latest broadcast at some moment.
 struct LastIds {
     MessageId message = every_message;
@@ -45,16 +38,26 @@ public:
     // Refuses new requests, and waits until `end_of_patience` at most for the work that is open
     // now. After that, and until `deadline`, it waits only for what it sends to alive members.
     void begin_drain(TimePoint now, TimePoint end_of_patience, TimePoint deadline);
-    bool is_draining() const { return drain_.has_value(); }
     // Whether begin_drain() has been called, and the work that it waits for is done.
     bool is_drained(TimePoint now);
     // If its patience has ended, drops, counts and logs what the drain was still waiting for.
-    // Returns the posts and broadcasts among that.
-    Unsent end_drain(TimePoint now);
+    // Returns the number of broadcasts among that.
+    std::size_t end_drain(TimePoint now);
     LastIds last_ids() const { return {outbox_.last_message_id(), broadcasts_.last_message_id()}; }
     // Whether a post to an alive member, up to this id, has not been seen to arrive.
     bool has_open_posts(MessageId last) const;
-    Unsent unsent(LastIds last = {}) const;
+    // The posts that have failed since begin_drain(), or have not been seen to arrive. Those to a
+    // member that has announced its own leave do not count, because it wants no more.
+    std::size_t lost_posts() const;
+    // Call it when the leave is over.
+    void forget_lost_posts() { failed_posts_.reset(); }
+    // These three are for a node that has left, and so is no longer among its members.
+    bool has_broadcasts_to_send() const { return has_members() && broadcasts_.unsent_count() > 0; }
+    // The last member of a cluster loses no broadcast, but a node that has not reached it yet does.
+    std::size_t unsent_broadcasts() const {
+        return has_members() || !context_.host.is_ready() ? broadcasts_.unsent_count() : 0;
+    }
+    bool may_get_requests() const { return has_members() && responder_.has_callers(); }
     // Ends all operations with `shutting_down`, and counts and logs what was not sent.
     void stop();
 
@@ -63,6 +66,7 @@ public:
     // frame had on the wire.
     void on_dialed_frame(TimePoint now, StreamId connection, const SocketAddress& from, BytesView frame,
                          std::size_t wire_bytes);
+    void on_joined(TimePoint now, const std::string& member);
     void on_gone(TimePoint now, const NodeLeft& event);
     // Expires what has waited too long, and renews rate limits. Call it after each step of the
     // node.
@@ -109,6 +113,8 @@ private:
     };
 
     bool has_work_for(TimePoint now, Drain& drain);
+    bool has_members() const { return context_.host.member_count() > 0; }
+    bool wants_posts(const std::string& member) const;
     bool has_broadcasts_for_members(MessageId last) const;
     bool is_for_alive_member(const Outgoing& message) const;
     void report_outcomes();
@@ -127,6 +133,8 @@ private:
     Loopback loopback_{context_, outbox_.local(), receiver_, deliveries_};
     std::map<OpId, Send> sends_;
     std::optional<Drain> drain_;
+    // By member. Kept only during a leave.
+    std::optional<std::map<std::string, std::size_t>> failed_posts_;
 };
 
 }  // namespace memberlist::messaging

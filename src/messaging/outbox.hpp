@@ -10,6 +10,7 @@
 #pragma once
 
 #include "base/deadline_index.hpp"
+#include "messaging/introductions.hpp"
 #include "messaging/peer.hpp"
 
 namespace memberlist::messaging {
@@ -41,6 +42,9 @@ public:
     MessageQueue* queue_with_one_message(std::string_view member);
 
     void hang_up_if_idle(TimePoint now, std::string_view member);
+    void on_joined(TimePoint now, std::string_view member) {
+        introductions_.on_joined(now, member == commons_.context.name);
+    }
 
     // Each of these calls the function of the same name on the Peer concerned.
     void check_for_restart(TimePoint now, const Node& member);
@@ -62,9 +66,10 @@ public:
     // Calls `matches` for the messages up to that id, until it returns true.
     bool has_any_up_to(MessageId message_id, FunctionRef<bool(const Outgoing&)> matches) const;
     bool has_packets() const { return !commons_.packets.empty(); }
-    // The outbox only fills these three queues. Its owner takes their entries.
+    // The outbox only fills these queues. Its owner takes their entries.
     MessageQueue& local() { return commons_.local; }
     std::deque<Outcome>& outcomes() { return commons_.outcomes; }
+    const std::deque<Outcome>& outcomes() const { return commons_.outcomes; }
     std::deque<PeerCommons::Restart>& restarts() { return commons_.restarts; }
 
 private:
@@ -90,6 +95,7 @@ private:
     void serve_starved(TimePoint now, Wire& wire);
 
     PeerCommons commons_;
+    Introductions introductions_;
     // By name. The Peer of a node that is not a member is kept only while it has work.
     std::map<std::string, Entry, std::less<>> peers_;
     std::deque<Entry*> due_;

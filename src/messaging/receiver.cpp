@@ -139,6 +139,11 @@ void Receiver::expire(TimePoint now) {
         context_.drop({Errc::unknown_sender, std::move(entry.sender)}, entry.message.from);
 }
 
+bool Receiver::has_left(std::string_view member) const {
+    return std::ranges::any_of(
+        departed_, [&](const Departed& any) { return any.event.graceful && any.event.node.name == member; });
+}
+
 std::deque<Receiver::Departed>::iterator Receiver::find_departed(std::string_view member) {
     return std::ranges::find_if(departed_,
                                 [&](const Departed& any) { return any.event.node.name == member; });

@@ -51,6 +51,8 @@ public:
     void on_joined(TimePoint now, const std::string& member);
     void on_gone(TimePoint now, const NodeLeft& event);
     void expire(TimePoint now);
+    // Whether the member has announced its leave lately, and has not returned.
+    bool has_left(std::string_view member) const;
     bool has_early_messages() const { return !early_.empty(); }
 
 private:

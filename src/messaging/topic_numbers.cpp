@@ -17,6 +17,13 @@ std::uint64_t TopicNumbers::highest_plausible() const {
     return context_.time_of_day() + in_microseconds(std::chrono::hours(24));
 }
 
+void TopicNumbers::start_from_clock() {
+    last_ = context_.time_of_day();
+    context_.telemetry.log.warn(
+        "our clock has been set back by over a day; broadcasts on topics take their numbers from it again");
+    context_.telemetry.metrics.count("memberlist.topics.renumbered");
+}
+
 void TopicNumbers::on_broadcast(TimePoint now) {
     note_use();
     ask(now);

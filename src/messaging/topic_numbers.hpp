@@ -55,6 +55,9 @@ public:
     // The highest number to accept from others: a day ahead of our clock. A number far ahead would
     // make all later broadcasts of its sender look old.
     std::uint64_t highest_plausible() const;
+    // Whether our clock has been set back so far that members would drop our next number.
+    bool are_in_future() const { return last_ >= highest_plausible(); }
+    void start_from_clock();
 
     void on_joined(TimePoint now, const std::string& member);
     // A broadcast of this member was dropped because its number is too low.

@@ -39,6 +39,7 @@ public:
     bool is_left_behind() const override;
     std::shared_ptr<const GivenExecutor> given_executor() const override;
     DirectSender* direct_sender() const override;
+    std::uint64_t running_callback() const override;
     bool runs_by_itself() const override { return true; }
     void run_until(FunctionRef<bool()>) override {}
     void step(Input input) override;
@@ -351,6 +352,8 @@ bool AsioEngine::is_current_thread() const {
 std::shared_ptr<const GivenExecutor> AsioEngine::given_executor() const { return parts_->given_executor; }
 
 DirectSender* AsioEngine::direct_sender() const { return parts_->direct_sender.get(); }
+
+std::uint64_t AsioEngine::running_callback() const { return parts_->loop->running_callback(); }
 
 bool AsioEngine::is_left_behind() const { return parts_->mailbox->is_left_behind(); }
 

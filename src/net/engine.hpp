@@ -117,6 +117,9 @@ public:
     // its own, and the system's sockets, clock and entropy.
     virtual DirectSender* direct_sender() const { return nullptr; }
 
+    // A number that is the same for as long as one callback runs, and zero while none does.
+    virtual std::uint64_t running_callback() const { return 0; }
+
     // Whether the engine makes progress while the calling thread waits. If not, the waiting thread
     // must drive it with run_until().
     virtual bool runs_by_itself() const = 0;
@@ -127,7 +130,7 @@ public:
     // Runs one step: passes the endpoint to `input` and reports what it announces before returning.
     virtual void step(Input input) = 0;
     // The time that the application's callbacks have taken so far in the current command or, during
-    // a report, in the step that caused it. Always zero on virtual time.
+    // a report, in the step that caused it.
     virtual Duration time_in_callbacks() const { return Duration::zero(); }
     // Whether packets wait in the node's socket.
     virtual bool has_unread_packets() const { return false; }

@@ -84,6 +84,8 @@ public:
     // step() or another such call, `work` is timed as a part of the outer call.
     void run_callbacks(FunctionRef<void()> work);
     Duration time_in_callbacks() const { return callback_timer_.spent(); }
+    // For any thread.
+    std::uint64_t running_callback() const { return callback_timer_.running_callback(); }
     bool has_unread_packets() const { return carrier_->has_unread_packets(); }
 
     // Stops, in this order: accepting streams, all operations, the timer, the carrier; then

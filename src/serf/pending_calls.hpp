@@ -25,7 +25,7 @@ public:
 
     // The functions that add a call must not be used after close().
     void add(LamportTime intent, OpId operation) { intents_[intent] = operation; }
-    void add_own_leave(OpId operation) { own_leaves_.push_back(operation); }
+    std::vector<OpId>& own_leaves() { return own_leaves_; }
     void add(QueryId query, ReplyHandler&& on_reply) {
         replies_[query] = std::make_shared<ReplyHandler>(std::move(on_reply));
     }
@@ -37,7 +37,6 @@ public:
         const auto waiting = intents_.extract(intent);
         return waiting.empty() ? OpId{} : waiting.mapped();
     }
-    std::vector<OpId> take_own_leaves() { return std::exchange(own_leaves_, {}); }
     // These return null if there is no such query.
     Unasked take_unasked(OpId operation) {
         const auto waiting = unasked_.extract(operation);

@@ -2,7 +2,7 @@
 #include <tuple>
 #include <utility>
 
-#include "base/seams/leave_error.hpp"
+#include "base/plain_text.hpp"
 #include "serf/running_serf.hpp"
 
 namespace memberlist::serf {
@@ -36,7 +36,7 @@ OpId RunningSerf::start_leave(Duration timeout, Completion<> done, OpId id) {
     const auto start = [self = shared_from_this()](OpId operation) {
         return self->with_core([&](Core& core, TimePoint now) -> Result<void> {
             if (self->pending_.is_closed()) return Errc::shutting_down;
-            self->pending_.add_own_leave(operation);
+            self->pending_.own_leaves().push_back(operation);
             core.leave(now, self->own_name_.belongs_to_another(now, self->probe_interval_));
             return {};
         });
@@ -44,20 +44,14 @@ OpId RunningSerf::start_leave(Duration timeout, Completion<> done, OpId id) {
     return open_operation(*node_, id, timeout, start, std::move(done));
 }
 
-void RunningSerf::leave_node() {
-    start_leave_for_layer(*node_, config().broadcast_timeout, [self = shared_from_this()](std::error_code) {
-        self->with_core([](Core& core, TimePoint now) { core.on_node_left(now); });
-    });
-}
-
 void RunningSerf::end_leave(const LeaveOver& leave) {
     Error outcome = Errc::ok;
     if (leave.unsent_events > 0)
-        outcome = leave_error(/*is_announced=*/true,
-                              std::to_string(leave.unsent_events) +
-                                  (leave.unsent_events == 1 ? " user event" : " user events"));
-    for (const OpId operation : with_core([this](Core&, TimePoint) { return pending_.take_own_leaves(); }))
+        outcome = {Errc::timed_out,
+                   "the node has left, but has given up " + counted(leave.unsent_events, "user event")};
+    for (const OpId operation : look([this](const Core&) { return pending_.own_leaves(); }))
         finish_operation(*node_, operation, outcome);
+    look([this](const Core&) { pending_.own_leaves().clear(); });
     ask_waiting_queries();
 }
 

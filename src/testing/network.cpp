@@ -5,7 +5,6 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "api/engine_factory.hpp"
 #include "api/running_node.hpp"
 #include "base/advice.hpp"
 #include "testing/virtual_engine.hpp"

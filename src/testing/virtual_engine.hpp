@@ -28,6 +28,8 @@ public:
     // more than a day of virtual time.
     void run_until(FunctionRef<bool()> is_done) override;
     void step(Input input) override;
+    // Only callbacks spend time (sim::World::spend()), and the node reads nothing meanwhile.
+    Duration time_in_callbacks() const override { return now() - world_->world().now(); }
     // Gives tests the underlying simulation, to inject faults that testing::Network does not offer.
     sim::World& world() { return world_->world(); }
     sim::HostId host() const { return host_; }

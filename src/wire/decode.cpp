@@ -3,7 +3,6 @@
 #include <array>
 #include <string>
 
-#include "base/advice.hpp"
 #include "base/lasting.hpp"
 #include "msgpack/reader.hpp"
 #include "msgpack/struct_codec.hpp"
@@ -82,8 +81,7 @@ Result<void> PushPullDecoder::begin() {
     nodes_left_ = static_cast<std::size_t>(header->nodes);
     if (nodes_left_ > limits_->push_nodes_unweighed &&
         nodes_left_ > reader_.rest().size() / limits_->push_node_bytes_min) {
-        return Error{Errc::limit_exceeded, std::string(node_count_exceeded) + " (" +
-                                               std::to_string(nodes_left_) +
+        return Error{Errc::limit_exceeded, "number of nodes in header (" + std::to_string(nodes_left_) +
                                                ") exceeds what its bytes can hold"};
     }
     has_begun_ = true;

@@ -26,6 +26,8 @@ public:
     // `buffer` must begin with the bytes of the previous call. Errors: `unknown_message_type`,
     // `malformed_message`, `limit_exceeded`; do not call again after one.
     Result<std::optional<std::size_t>> measure(BytesView buffer);
+    // False once the message is known to exceed Limits::stream_message_bytes.
+    bool is_within_limit() const;
 
 private:
     enum class Stage : std::uint8_t {
@@ -47,7 +49,6 @@ private:
     void skip_plain_values(BytesView buffer);
     Result<void> finish_stage(BytesView buffer);
     std::uint64_t size_min() const;
-    bool is_within_limit() const;
     Error over_limit() const;
 
     const Limits* limits_;

@@ -3,7 +3,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/advice.hpp"
 #include "msgpack/struct_codec.hpp"
 #include "wire/schema.hpp"
 
@@ -29,12 +28,19 @@ Result<PushPullHeader> read_push_pull_header(msgpack::Reader& reader, const Limi
     msgpack::read_struct(reader, header);
     if (reader.has_failed()) return reader.failure();
     if (!is_within(header.nodes, limits.push_pull_nodes)) {
-        return exceeds_limit(node_count_exceeded, header.nodes);
+        return exceeds_limit("number of nodes in header", header.nodes);
     }
     if (!is_within(header.user_state_bytes, limits.user_state_bytes)) {
         return exceeds_limit("user state length", header.user_state_bytes);
     }
     return header;
+}
+
+bool has_too_much_user_state(BytesView body, const Limits& limits) {
+    msgpack::Reader reader(body, limits.msgpack_depth);
+    PushPullHeader header;
+    msgpack::read_struct(reader, header);
+    return !is_within(header.user_state_bytes, limits.user_state_bytes);
 }
 
 // Go: net.go readUserMsg.

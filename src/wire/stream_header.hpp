@@ -26,6 +26,8 @@ struct UserStreamHeader {
 // text as in Go.
 Result<PushPullHeader> read_push_pull_header(msgpack::Reader& reader, const Limits& limits);
 Result<UserStreamHeader> read_user_stream_header(msgpack::Reader& reader, const Limits& limits);
+// Whether the header at the start of `body` announces more than Limits::user_state_bytes.
+bool has_too_much_user_state(BytesView body, const Limits& limits);
 
 // The error for a type byte that no stream message may start with.
 Error invalid_stream_type(std::uint8_t type);

@@ -231,7 +231,7 @@ void NodeUnderTest::leave(Duration timeout) {
 
 void NodeUnderTest::leave_abruptly(Duration timeout) {
     is_leaving_ = true;
-    begin(endpoint::Leave{timeout});
+    begin(endpoint::AnnounceLeave{timeout});
 }
 
 // Begins a Leave for each hand-over that has ended, under the same id.
@@ -245,7 +245,7 @@ void NodeUnderTest::announce_due_leaves() {
     operations_[id] = false;
     is_leaving_ = true;
     // This step calls this function again, for the next leave.
-    step([&] { endpoint_.begin(now_, id, endpoint::Leave{timeout}, out_); });
+    step([&] { endpoint_.begin(now_, id, endpoint::AnnounceLeave{timeout}, out_); });
 }
 
 void NodeUnderTest::announce_all_leaves() {

@@ -27,7 +27,7 @@ TEST_CASE("a leave does not wait for the backlog of a mass start", "[sim]") {
     cluster.start_many(100, long_names);
     cluster.join_all();
     cluster.run_for(1s);
-    const OpId leave = cluster.begin("n1", endpoint::Leave{1min});
+    const OpId leave = cluster.begin("n1", endpoint::AnnounceLeave{1min});
     CHECK(cluster.run_until([&] { return cluster.result("n1", leave) != nullptr; }, 2s));
 }
 

@@ -111,13 +111,11 @@ TableWatch Table::watch_prefix(std::string_view prefix, Handler handler) {
 
 Result<void> Table::sync(Duration timeout) {
     if (auto open = status(); !open) return open;
-    const auto finish =
+    return api::without_value(
         api::wait_for(table_->node(), api::any_start_function, [&](api::RunningNode::Done done) {
             table_->start_sync(timeout, std::move(done), {});
             return timeout;
-        });
-    if (!finish) return finish.error();
-    return {};
+        }));
 }
 
 OpId Table::start_sync(Duration timeout, Completion<> done, OpId id) {

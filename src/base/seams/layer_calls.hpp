@@ -57,6 +57,10 @@ MEMBERLIST_API OpId start_join_for_layer(const Memberlist& node, std::vector<std
                                          OpId id = {});
 MEMBERLIST_API void start_leave_for_layer(const Memberlist& node, Duration timeout, Completion<> done);
 
+// Whether the cluster has been told of the node's latest leave, even if that leave has failed
+// because it has given something up.
+MEMBERLIST_API bool is_leave_announced(const Memberlist& node);
+
 // Runs `report`, which gives the application an event of `bytes`. It runs now, or waits as a user
 // message does for a slow handler (api/waiting_messages.hpp). For the node's thread.
 MEMBERLIST_API void report_in_turn(const Memberlist& node, std::size_t bytes, std::function<void()> report);

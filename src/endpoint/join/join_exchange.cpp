@@ -82,7 +82,8 @@ void JoinExchange::on_failure(StreamHandle& stream, const Error& error) {
     if (is_ping()) return joins_.report(attempt_, [](AddressJoin& join) { join.on_own_name_asked(false); });
     const core::NodeContext& us = swim_.state();
     if (is_look()) swim_.reconnector().on_seed_silent(attempt_.to);
-    const Error shown = connected_ ? explain_exchange_failure(error, stream.message_type(), keyring_)
+    const Error shown = connected_ ? explain_exchange_failure(error, stream.message_type(), keyring_,
+                                                              stream.is_state_too_large())
                                    : explain_dial_failure(error, stream.peer());
     const bool may_be_proxy = us.has_peers() && us.members.find_live(attempt_.to) == nullptr;
     joins_.report(

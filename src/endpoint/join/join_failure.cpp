@@ -76,7 +76,7 @@ Error explain_dial_failure(const Error& error, const SocketAddress& address) {
 }
 
 Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> answer_type,
-                               const Keyring* keyring) {
+                               const Keyring* keyring, bool is_state_too_large) {
     if (answer_type && !is_message_type(*answer_type))
         return {Errc::unknown_message_type, "not a memberlist node (its answer began with byte " +
                                                 std::to_string(*answer_type) + "); check the port"};
@@ -90,10 +90,7 @@ Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> a
     if (error.code == Errc::decrypt_failed ||
         (error.code == Errc::remote_error && is_about_encryption(error)))
         return explained(error, error.message() + "; " + question_about_key(keyring));
-    if (error.code == Errc::limit_exceeded && error.detail.starts_with(held_bytes_exceeded))
-        return explained(error, error.message() + "; raise limits.held_bytes");
-    if (error.code == Errc::limit_exceeded && !error.detail.starts_with(node_count_exceeded) &&
-        !error.detail.starts_with(sealed_bytes_exceeded))
+    if (is_state_too_large)
         return explained(
             error, error.message() + "; if the cluster's state is that large, raise limits.state_bytes");
     if (error.code == Errc::not_encrypted)

@@ -24,7 +24,7 @@ Error explain_dial_failure(const Error& error, const SocketAddress& address);
 // The same for an exchange that has failed on an open stream. `answer_type`: the first byte of the
 // peer's message, where it is known. `keyring`: this node's keyring, if it has one.
 Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> answer_type,
-                               const Keyring* keyring = nullptr);
+                               const Keyring* keyring = nullptr, bool is_state_too_large = false);
 // Returns `join_refused`, with a text about `record`, which the peer lists under our name.
 Error refusal_of(const std::optional<core::OwnRecord>& record);
 // Adds a hint to `error` if `port` is known to serve another protocol than gossip.

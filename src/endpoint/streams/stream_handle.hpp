@@ -28,6 +28,7 @@ public:
     bool has_spoken() const { return session_.has_spoken; }
     // The first byte of the peer's message, once it is known.
     std::optional<std::uint8_t> message_type() const { return session_.reader.message_type(); }
+    bool is_state_too_large() const { return session_.reader.is_state_too_large(); }
 
     // Sends the message that `encode` appends to its argument. Call it once per conversation. If
     // the message cannot be sealed, or all streams together hold too many bytes, the driver closes

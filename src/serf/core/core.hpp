@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "serf/core/coordinates.hpp"
-#include "serf/core/leave.hpp"
+#include "serf/core/leave_with_intent.hpp"
 #include "serf/core/own_queries.hpp"
 #include "serf/core/received_queries.hpp"
 #include "serf/core/snapshot.hpp"
@@ -35,6 +35,11 @@ public:
     // Returns the outputs, with the user events and queries sorted by Lamport time. To get a whole
     // packet sorted, call it only after the packet's last message.
     Outputs take_outputs();
+    void on_output_failed(Output&& output) {
+        if (std::holds_alternative<IntentSent>(output) || std::holds_alternative<LeaveNode>(output) ||
+            std::holds_alternative<LeaveOver>(output))
+            context_.outputs.push_back(std::move(output));  // or the leave would never end
+    }
     void on_deadline(TimePoint now);
     std::optional<TimePoint> next_deadline() const;
 
@@ -84,7 +89,7 @@ public:
     void announce_ourselves(TimePoint now) { membership_.announce_ourselves(now); }
     // Reports the past events that were skipped when others joined us, if they come again.
     void reopen_past_events() { events_.cutoff().reopen(); }
-    // The steps of our own leave; the class Leave explains them.
+    // The steps of our own leave; LeaveWithIntent explains them.
     void leave(TimePoint now, bool is_silent = false) { leave_.start(now, is_silent); }
     void on_intent_sent(TimePoint now, LamportTime intent) { leave_.on_intent_sent(now, intent); }
     void on_node_left(TimePoint now) { leave_.on_node_left(now); }
@@ -177,7 +182,7 @@ private:
     Membership membership_;
     UserEvents events_;
     EventOutbox outbox_{context_, events_};
-    Leave leave_{context_, membership_, outbox_};
+    LeaveWithIntent leave_{context_, membership_, outbox_};
     InternalQueries internal_queries_;
     OwnQueries own_queries_;
     ReceivedQueries received_queries_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/advice.hpp"
 #include "base/assert.hpp"
 #include "base/plain_text.hpp"
 #include "serf/core/codec.hpp"
@@ -30,7 +29,7 @@ constexpr Duration quiet_after_burst = std::chrono::milliseconds(100);
 
 // The error has Go Serf's wording, because clients of Serf's RPC look for that text.
 Error too_large(const char* event, std::size_t bytes_max, const char* when) {
-    return {Errc::message_too_large, std::string(event) + ' ' + user_event_size_exceeded + ' ' +
+    return {Errc::message_too_large, std::string(event) + " exceeds configured limit of " +
                                          std::to_string(bytes_max) + " bytes " + when + " encoding"};
 }
 

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <iterator>
 
-#include "base/advice.hpp"
 #include "base/assert.hpp"
 #include "base/reserve_room.hpp"
 #include "serf/core/codec.hpp"
@@ -38,8 +37,7 @@ Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, 
     Bytes message = encode(wire_id, timeout, name, payload, options);
     if (message.size() > context_.config.query_bytes_max)
         return Error{Errc::message_too_large,  // Go's text, which RPC clients look for
-                     std::string(query_size_exceeded) + ' ' +
-                         std::to_string(context_.config.query_bytes_max) + " bytes"};
+                     "query exceeds limit of " + std::to_string(context_.config.query_bytes_max) + " bytes"};
     // Refuse a query that is too large for gossip. Go accepts it, but can never send it.
     if (!options.is_direct && message.size() > context_.config.gossip_bytes_max)
         return Error{Errc::message_too_large,

@@ -65,10 +65,73 @@ TEST_CASE_METHOD(Trio, "a small send() to a member that is cut off or has crashe
     CHECK_FALSE(a.send("n1", "m", "small"));
 }
 
-TEST_CASE_METHOD(Trio, "in a callback, a small send() stays a packet") {
-    a.defer([&](std::error_code) { CHECK(a.send("n1", "m", "small")); });
+TEST_CASE_METHOD(Trio, "in a callback, send() fails unless it is told to use a packet, and warns once") {
+    std::vector<std::string> warnings;
+    Config config = named("caller");
+    config.log_level = LogLevel::warn;
+    config.log = [&](const LogRecord& record) { warnings.push_back(render(record)); };
+    Memberlist caller = network.create(config).value();
+    REQUIRE(caller.join("n1"));
+    CHECK(caller.send("n1", "other", "small").error().code == Errc::unhandled_topic);
+    caller.defer([&](std::error_code) {
+        for (int i = 0; i < 2; ++i)
+            CHECK(caller.send("n1", "m", "small").error().code == Errc::would_deadlock);
+        CHECK(caller.send("n1", "m", "small", SendMode::packet));
+    });
     network.run_for(100ms);
     CHECK(handled == 1);
+    REQUIRE(warnings.size() == 1);
+    CHECK_THAT(warnings[0], Catch::Contains("use post() or start_send()"));
+    caller.shutdown();
+}
+
+TEST_CASE_METHOD(Trio, "the post of a newcomer arrives although its leave follows at once") {
+    const SendMode mode = GENERATE(SendMode::automatic, SendMode::packet, SendMode::stream);
+    for (int posted = 1; posted <= 10; ++posted) {
+        Memberlist job = create(network, "job" + std::to_string(posted));
+        REQUIRE(job.join("n0"));
+        REQUIRE(job.post("n1", "m", "result", mode));
+        job.start_leave(10s, [&](std::error_code error) {
+            CHECK_FALSE(error);
+            job.shutdown();
+        });
+        network.run_for(10ms);
+        CHECK(handled == posted);
+        network.run_for(11s);
+    }
+}
+
+TEST_CASE("a broadcast fails the leave of a node that has not joined yet, but not of one that is alone") {
+    const bool has_seeds = GENERATE(true, false);
+    testing::Network network;
+    Config config = named("job");
+    if (has_seeds) config.seeds = {"10.9.9.9"};
+    Memberlist job = network.create(config).value();
+    REQUIRE(job.broadcast("m", "news"));
+    const Result<void> left = job.leave();
+    CHECK((left ? "" : left.error().detail) ==
+          (has_seeds ? "the node has left, but has given up 1 broadcast" : ""));
+}
+
+TEST_CASE("a leave that no member confirms succeeds, and warns once") {
+    const bool is_cut_off = GENERATE(true, false);
+    testing::Network network;
+    const auto others = cluster(network, 2);
+    std::vector<std::string> warnings;
+    Config config = named("leaver");
+    config.log_level = LogLevel::warn;
+    config.log = [&](const LogRecord& record) { warnings.push_back(render(record)); };
+    Memberlist leaver = network.create(config).value();
+    REQUIRE(leaver.join("n0"));
+    network.run_for(3s);
+    if (is_cut_off) network.partition({"leaver"});
+    CHECK(leaver.leave(2s));
+    CHECK(leaver.leave(2s));
+    const auto is_about_leave = [](const std::string& line) {
+        return line.starts_with("no member has confirmed");
+    };
+    CHECK(std::ranges::count_if(warnings, is_about_leave) == (is_cut_off ? 1 : 0));
+    leaver.shutdown();
 }
 
 // The member "plain" keeps no connections, as in Go.
@@ -178,15 +241,39 @@ TEST_CASE_METHOD(Trio, "a leave says how many broadcasts it has given up") {
                               std::to_string(a.stats().topic_broadcasts_dropped) + " broadcasts");
 }
 
-TEST_CASE_METHOD(Trio, "posts to a member that has stopped answering do not fail a leave") {
-    const Duration timeout = GENERATE(Duration(6s), no_timeout);
+TEST_CASE_METHOD(Trio, "posts to a member that has stopped answering fail a leave, whatever its timeout") {
+    const Duration timeout = GENERATE(Duration(6s), Duration(1min), no_timeout);
     REQUIRE(a.send("n1", "m", "first"));
     network.partition({"n1"});
     post_many(3);
     const TimePoint began = network.now();
-    CHECK(a.leave(timeout));
+    CHECK(a.leave(timeout).error().detail == "the node has left, but has given up 3 posts");
     CHECK(a.stats().posts_failed == 3);
     CHECK(network.now() - began < 12s);
+}
+
+TEST_CASE("members that write to a table and post to each other can all leave at once") {
+    testing::Network network(GENERATE(range(1U, 21U)));
+    network.set_quality({.delay = 1ms, .jitter = GENERATE(0ms, 20ms)});
+    std::vector<Memberlist> nodes = cluster(network, 5);
+    for (int round = 0; round < 100; ++round) {
+        network.run_for(10ms);
+        for (Memberlist& node : nodes) {
+            node.on_message("m", [](const TopicMessage&) {});
+            REQUIRE(node.table("t").set("round", std::to_string(round)));
+            for (const Node& to : node.members())
+                REQUIRE(node.post(to.name, "m", Bytes(round % 2 == 0 ? 9 : 90'000)));
+        }
+    }
+    int left = 0;
+    for (Memberlist& node : nodes) {
+        node.start_leave(10s, [&](std::error_code error) {
+            left += error ? 0 : 1;
+            node.shutdown();
+        });
+    }
+    network.run_for(11s);
+    CHECK(left == 5);
 }
 
 TEST_CASE_METHOD(Trio, "posts that are accepted just before a leave's half is over are still delivered") {

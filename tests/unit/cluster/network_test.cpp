@@ -92,7 +92,7 @@ TEST_CASE("callbacks, streams and topics work as they do on sockets") {
     std::string heard;
     a->on_message("chat", [&](const TopicMessage& message) {
         heard = message.sender.name + ": " + std::string(as_text(message.payload));
-        REQUIRE(a->send(message.sender.name, "chat", as_bytes("hello yourself")));
+        REQUIRE(a->post(message.sender.name, "chat", as_bytes("hello yourself")));
     });
     Memberlist b = create(network, "b");
     std::string answer;

@@ -125,7 +125,7 @@ TEST_CASE("a node that leaves no longer lists itself, and its peer lists it as l
     Cluster cluster;
     cluster.start_many(2, quickly);
     join_ok(cluster, "n1", "n0");
-    const OpId leave = cluster.begin("n0", endpoint::Leave{1s});
+    const OpId leave = cluster.begin("n0", endpoint::AnnounceLeave{1s});
     REQUIRE(cluster.run_until([&] { return cluster.result("n0", leave) != nullptr; }, 1s));
     CHECK_FALSE(cluster.result("n0", leave)->error.code);
     cluster.run_for(10ms);
@@ -306,7 +306,7 @@ TEST_CASE("a running cluster becomes an encrypted one in three steps") {
     join_ok(cluster, "m1", "m0");
     const auto restart = [&](const std::string& name, const std::string& bystander, int number) {
         INFO(name << " takes step " << number);
-        const OpId leave = cluster.begin(name, endpoint::Leave{1s});
+        const OpId leave = cluster.begin(name, endpoint::AnnounceLeave{1s});
         REQUIRE(cluster.run_until([&] { return cluster.result(name, leave) != nullptr; }, 2s));
         CHECK_FALSE(cluster.result(name, leave)->error.code);
         REQUIRE(cluster.run_until([&] { return cluster.live_count(bystander) == 1; }, 2s));

@@ -111,7 +111,8 @@ TEST_CASE("a healed partition does not bring back a node that left in the meanti
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(6); }, 3s));
     for (const char* name : {"n3", "n4", "n5"}) cluster.put_on_side(name, 1);
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(3); }, 60s));
-    cluster.begin("n4", endpoint::Leave{5s});  // it still answers, as a process may until it exits
+    // It still answers, as a process may until it exits.
+    cluster.begin("n4", endpoint::AnnounceLeave{5s});
     cluster.run_for(10min);
     for (const char* name : {"n3", "n4", "n5"}) cluster.put_on_side(name, 0);
     cluster.run_for(3min);

@@ -57,7 +57,7 @@ TEST_CASE("a leave costs no push/pull, unless it hands over the application's st
     const std::uint64_t before = cluster.state("guest").counters.streams_dialed;
     cluster.begin("guest", endpoint::HandOver{1s});
     cluster.run_for(1s);
-    const OpId leave = cluster.begin("guest", endpoint::Leave{5s});
+    const OpId leave = cluster.begin("guest", endpoint::AnnounceLeave{5s});
     cluster.run_for(2s);
     REQUIRE(cluster.result("guest", leave) != nullptr);
     CHECK(cluster.everybody_else_sees("guest", NodeState::left));

@@ -191,7 +191,7 @@ TEST_CASE("a restarted node can rejoin, whether the others see it as alive, susp
         REQUIRE(cluster.run_until([&] { return cluster.sees("n0", "n2") == NodeState::dead; }, 60s));
     }
     SECTION("left") {
-        cluster.begin("n2", endpoint::Leave{5s});
+        cluster.begin("n2", endpoint::AnnounceLeave{5s});
         cluster.run_for(5s);
         REQUIRE(cluster.sees("n0", "n2") == NodeState::left);
         cluster.kill("n2");

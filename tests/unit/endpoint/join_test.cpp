@@ -159,7 +159,7 @@ TEST_CASE("operations under way end when the node is shut down") {
     const OpId join = cluster.join("n1", {"n0"});
     const OpId send = cluster.begin("n1", endpoint::SendReliable{cluster.node("n0"), to_bytes("lost")});
     const OpId ping = cluster.begin("n1", endpoint::Ping{cluster.node("n0")});
-    const OpId leave = cluster.begin("n1", endpoint::Leave{5s});
+    const OpId leave = cluster.begin("n1", endpoint::AnnounceLeave{5s});
     cluster.shutdown("n1");
     for (const OpId operation : {join, send, ping, leave}) {
         REQUIRE(cluster.result("n1", operation) != nullptr);

@@ -12,7 +12,7 @@ TEST_CASE("a node that leaves is seen as left by everybody, and nobody suspects 
     cluster.start_many(5);
     cluster.join_all();
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(5); }, 3s));
-    const OpId leave = cluster.begin("n2", endpoint::Leave{5s});
+    const OpId leave = cluster.begin("n2", endpoint::AnnounceLeave{5s});
     CHECK(cluster.run_until([&] { return cluster.result("n2", leave) != nullptr; }, 5s));
     CHECK_FALSE(cluster.result("n2", leave)->error.code);
     cluster.shutdown("n2");
@@ -33,7 +33,7 @@ TEST_CASE("a node that exits right after starting to leave is still seen as left
     // If all its packets are lost, streams announce the leave once the acks are overdue.
     const bool loses_packets = GENERATE(false, true);
     cluster.lose_packets_of("n2", loses_packets);
-    cluster.begin("n2", endpoint::Leave{5s});
+    cluster.begin("n2", endpoint::AnnounceLeave{5s});
     cluster.run_for(loses_packets ? 120ms : 0ms);
     cluster.kill("n2");
     CHECK(cluster.run_until([&] { return cluster.everybody_else_sees("n2", NodeState::left); }, 2s));
@@ -47,7 +47,7 @@ TEST_CASE("a leave does not wait for the unreachable once the others know") {
     cluster.join_all();
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(4); }, 3s));
     cluster.cut_off("n3", true);
-    const OpId leave = cluster.begin("n0", endpoint::Leave{30s});
+    const OpId leave = cluster.begin("n0", endpoint::AnnounceLeave{30s});
     CHECK(cluster.run_until([&] { return cluster.result("n0", leave) != nullptr; }, 3s));
 }
 
@@ -60,7 +60,7 @@ TEST_CASE("nodes that leave at the same moment are all done within a second") {
     cluster.run_for(5s);
     std::map<std::string, OpId> leaves;
     for (const std::string& name : cluster.running())
-        leaves[name] = cluster.begin(name, endpoint::Leave{30s});
+        leaves[name] = cluster.begin(name, endpoint::AnnounceLeave{30s});
     cluster.run_for(1s);
     for (const auto& [name, leave] : leaves) {
         CAPTURE(name);
@@ -77,7 +77,7 @@ TEST_CASE("leaving ends with a timeout when the word does not get out in time") 
     });
     cluster.join_all();
     cluster.run_for(1s);
-    const OpId leave = cluster.begin("n0", endpoint::Leave{2s});
+    const OpId leave = cluster.begin("n0", endpoint::AnnounceLeave{2s});
     cluster.run_for(2s - 1ms);
     CHECK(cluster.result("n0", leave) == nullptr);
     cluster.run_for(1ms);
@@ -91,7 +91,7 @@ TEST_CASE("the longest possible timeout never expires") {
     cluster.join_all();
     cluster.run_for(1s);
     const OpId update = cluster.begin("n0", endpoint::UpdateMetadata{Duration::max()});
-    const OpId leave = cluster.begin("n1", endpoint::Leave{Duration::max()});
+    const OpId leave = cluster.begin("n1", endpoint::AnnounceLeave{Duration::max()});
     cluster.run_for(1ms);
     CHECK(cluster.result("n0", update) == nullptr);
     CHECK(cluster.result("n1", leave) == nullptr);
@@ -102,7 +102,7 @@ TEST_CASE("a node that has left joins again in the same process") {
     cluster.start_many(4);
     cluster.join_all();
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(4); }, 3s));
-    cluster.begin("n2", endpoint::Leave{5s});
+    cluster.begin("n2", endpoint::AnnounceLeave{5s});
     REQUIRE(cluster.run_until([&] { return cluster.everybody_else_sees("n2", NodeState::left); }, 5s));
     cluster.run_for(5s);
     const OpId join = cluster.join("n2", {"n0"});
@@ -119,8 +119,8 @@ TEST_CASE("a second leave does not fail because the first has run out of time") 
     cluster.join_all();
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(4); }, 3s));
     cluster.cut_off("n0", true);
-    const OpId first = cluster.begin("n0", endpoint::Leave{100ms});
-    const OpId second = cluster.begin("n0", endpoint::Leave{30s});
+    const OpId first = cluster.begin("n0", endpoint::AnnounceLeave{100ms});
+    const OpId second = cluster.begin("n0", endpoint::AnnounceLeave{30s});
     cluster.run_for(200ms);
     REQUIRE(cluster.result("n0", first) != nullptr);
     CHECK(cluster.result("n0", first)->error.code == Errc::timed_out);
@@ -154,7 +154,7 @@ Duration time_to_succeed(Cluster& cluster, endpoint::Operation operation) {
 TEST_CASE("a leave takes no longer than its gossip where dials hang") {
     Cluster cluster;
     start_then_drop_streams(cluster, GENERATE(2U, 6U, 40U));
-    CHECK(time_to_succeed(cluster, endpoint::Leave{5s}) < 1s);
+    CHECK(time_to_succeed(cluster, endpoint::AnnounceLeave{5s}) < 1s);
     cluster.shutdown("n0");
     CHECK(cluster.run_until([&] { return cluster.everybody_else_sees("n0", NodeState::left); }, 2s));
 }
@@ -173,7 +173,7 @@ TEST_CASE("a leave whose gossip was lost goes on until a member has it") {
     start_then_drop_streams(cluster, 4);
     cluster.lose_packets_of("n0", true);
     cluster.at(cluster.now() + 2s, [&] { cluster.lose_packets_of("n0", false); });
-    const Duration taken = time_to_succeed(cluster, endpoint::Leave{5s});
+    const Duration taken = time_to_succeed(cluster, endpoint::AnnounceLeave{5s});
     CHECK(taken > 2s);
     CHECK(taken < 2500ms);
     cluster.kill("n0");
@@ -185,7 +185,7 @@ TEST_CASE("a leave waits for a slow stream if its packets are lost") {
     start_then_drop_streams(cluster, 4);
     cluster.network().profile() = {.delay = 700ms};
     cluster.lose_packets_of("n0", true);
-    CHECK(time_to_succeed(cluster, endpoint::Leave{5s}) > 2s);
+    CHECK(time_to_succeed(cluster, endpoint::AnnounceLeave{5s}) > 2s);
     cluster.kill("n0");
     CHECK(cluster.run_until([&] { return cluster.everybody_else_sees("n0", NodeState::left); }, 2s));
 }
@@ -194,5 +194,5 @@ TEST_CASE("a leave that was gossiped succeeds at its timeout even if nobody has 
     Cluster cluster;
     start_then_drop_streams(cluster, 4);
     cluster.block_inbound("n0", true);
-    CHECK(time_to_succeed(cluster, endpoint::Leave{3s}) == 3s);
+    CHECK(time_to_succeed(cluster, endpoint::AnnounceLeave{3s}) == 3s);
 }

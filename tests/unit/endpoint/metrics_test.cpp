@@ -77,7 +77,7 @@ TEST_CASE("the push/pull that announces our leave is counted and timed like any 
     pair.cluster.join("n0", {"n1"});
     pair.cluster.run_for(1s);
     pair.cluster.lose_packets_of("n0", true);
-    pair.cluster.begin("n0", endpoint::Leave{1s});
+    pair.cluster.begin("n0", endpoint::AnnounceLeave{1s});
     pair.cluster.run_for(110ms);
     CHECK(pair.recorder.counted("memberlist.tcp.connect") == 1 + 1);
     CHECK(pair.recorder.samples("memberlist.pushPullNode") == std::vector<double>(1 + 1, 4));

@@ -25,7 +25,7 @@ void start_with_impostor(Cluster& cluster) {
 TEST_CASE("if a second node with the same name leaves, the first one stays a member", "[endpoint][leave]") {
     Cluster cluster;
     start_with_impostor(cluster);
-    cluster.begin("impostor", endpoint::Leave{5s});
+    cluster.begin("impostor", endpoint::AnnounceLeave{5s});
     cluster.run_for(5s);
     cluster.kill("impostor");
     cluster.run_for(60s);
@@ -38,7 +38,7 @@ TEST_CASE("if a second node with the same name leaves, the first one stays a mem
 TEST_CASE("the first node of one name leaves as always", "[endpoint][leave]") {
     Cluster cluster;
     start_with_impostor(cluster);
-    cluster.begin("n1", endpoint::Leave{5s});
+    cluster.begin("n1", endpoint::AnnounceLeave{5s});
     cluster.run_for(5s);
     // The second node may take over the name at once.
     const auto left = cluster.events_of<NodeLeft>("n0");
@@ -64,7 +64,7 @@ TEST_CASE("a node that moved to another address before anybody noticed leaves pr
     };
     REQUIRE(cluster.run_until(has_moved, 10min));
     cluster.run_for(20s);
-    cluster.begin("moved", endpoint::Leave{5s});
+    cluster.begin("moved", endpoint::AnnounceLeave{5s});
     cluster.run_for(5s);
     CHECK(cluster.sees("n0", "n1") == NodeState::left);
 }

@@ -35,7 +35,7 @@ struct Neighbors {
         REQUIRE(cluster.live_count("a") == 3);
     }
     void stop(const std::string& name, bool leaves) {
-        if (leaves) cluster.begin(name, endpoint::Leave{5s});
+        if (leaves) cluster.begin(name, endpoint::AnnounceLeave{5s});
         cluster.run_for(5s);
         cluster.kill(name);
         cluster.run_for(3min);

@@ -195,7 +195,7 @@ TEST_CASE("a node that has left does not join its seeds again") {
     cluster.start("a");
     cluster.start("b", with_seeds({cluster.address("a").to_string()}));
     cluster.run_for(1s);
-    cluster.begin("b", endpoint::Leave{5s});
+    cluster.begin("b", endpoint::AnnounceLeave{5s});
     cluster.run_for(5min);
     CHECK(cluster.sees("a", "b") == NodeState::dead);  // forgotten
     CHECK(attempts(cluster, "b").size() == 1);
@@ -224,7 +224,7 @@ TEST_CASE("a leave ends a join in the background that is under way") {
     cluster.start("b", with_seeds({cluster.address("a").to_string()}));
     cluster.run_until(full_mesh(), within(1s));  // b has yet to check that it is listed
     REQUIRE(attempts(cluster, "b").empty());
-    cluster.begin("b", endpoint::Leave{5s});
+    cluster.begin("b", endpoint::AnnounceLeave{5s});
     cluster.run_for(20s);
     CHECK(attempts(cluster, "b").empty());
     CHECK(cluster.live_count("a") == 1);
@@ -310,7 +310,7 @@ TEST_CASE("a node that left and returns at another address joins its seed again"
     cluster.start("nomad", customize);
     cluster.run_until(full_mesh(), within(30s));
     cluster.run_for(100ms);  // or else the leave ends the join, which has not seen its result yet
-    cluster.begin("nomad", endpoint::Leave{5s});
+    cluster.begin("nomad", endpoint::AnnounceLeave{5s});
     cluster.run_for(2s);
     cluster.kill("nomad");
     cluster.move("nomad");

@@ -1,4 +1,5 @@
 // Blocking calls while no thread runs the node.
+#include <asio/post.hpp>
 #include <future>
 
 #include "unit/executor/server.hpp"
@@ -36,6 +37,41 @@ TEST_CASE("each call with a timeout ends although no thread runs the node, which
     CHECK(server.run_until([&] { return node.member_count() == 0; }));
     CHECK(as_text(node.local_node().meta) == "new");
     CHECK_FALSE(was_filter_called);
+}
+
+TEST_CASE("in a program with one thread, send() fails instead of hanging, and sends nothing later") {
+    Server server;
+    int handled = 0;
+    std::vector<std::string> warnings;
+    Config config = quick_config("a");
+    config.tcp_timeout = 100ms;
+    config.on_message["news"] = [&](const TopicMessage&) { ++handled; };
+    config.log_level = LogLevel::warn;
+    config.log = [&](const LogRecord& record) { warnings.push_back(render(record)); };
+    Memberlist node = server.create(config);
+    const bool is_in_handler = GENERATE(true, false);
+    Result<void> sent;
+    const auto send = [&] { sent = node.send("a", "news", "text"); };
+    server.poll();
+    is_in_handler ? asio::post(server.context, send) : send();
+    server.poll();
+    CHECK((is_in_handler ? sent.error().code == Errc::would_deadlock : blames_context(sent)));
+    CHECK(handled == 0);
+    CHECK(std::ranges::count_if(warnings,
+                                [](const auto& line) { return line.starts_with("send() has failed"); }) == 1);
+}
+
+TEST_CASE("send() on another thread than the context's is confirmed") {
+    Server server;
+    Config config = quick_config("a");
+    config.on_message["news"] = [](const TopicMessage&) {};
+    Memberlist node = server.create(config);
+    server.poll();
+    std::thread runner([&] { server.context.run(); });
+    CHECK(node.send("a", "news", "text"));
+    CHECK(node.send("a", "other", "text").error().code == Errc::unhandled_topic);
+    node.shutdown();
+    runner.join();
 }
 
 TEST_CASE("a caller does not give up before its timeout") {

@@ -48,6 +48,29 @@ struct CallersClock final : Clock {
     std::atomic<int> days = 1;
 };
 
+TEST_CASE("a call without a timeout gives up under a lock that a callback wants, and its send is dropped") {
+    const auto clock = std::make_shared<CallersClock>();
+    std::atomic<int> handled = 0;
+    std::mutex mutex;
+    Config config = quick_config("a");
+    config.clock = clock;
+    config.on_message["news"] = [&](const TopicMessage&) { ++handled; };
+    Memberlist node = Memberlist::create(config).value();
+    REQUIRE(node.send("a", "news", "first"));
+    std::unique_lock lock(mutex);
+    node.defer([&](std::error_code) { const std::lock_guard wanted(mutex); });
+
+    clock->is_running = true;
+    const Error error = node.send("a", "news", "dropped").error();
+    clock->is_running = false;
+    CHECK(error.code == Errc::timed_out);
+    CHECK(error.detail.starts_with("the node's thread is stuck"));
+    lock.unlock();
+    CHECK(node.send("a", "news", "last"));
+    CHECK(handled == 2);
+    node.shutdown();
+}
+
 TEST_CASE("request_owner() outlasts a filter that is running, and keeps nothing of it") {
     const auto clock = std::make_shared<CallersClock>();
     Server server;

@@ -72,7 +72,7 @@ public:
         });
     }
     void leaves() {
-        step([&](auto& out) { endpoint_.begin(now_, next_operation(), endpoint::Leave{5s}, out); });
+        step([&](auto& out) { endpoint_.begin(now_, next_operation(), endpoint::AnnounceLeave{5s}, out); });
     }
 
     void run_for(Duration duration) {

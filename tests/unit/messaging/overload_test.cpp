@@ -219,7 +219,8 @@ TEST_CASE_METHOD(Bench,
     greet();
     if (has_arrived) confirm(StatusCode::held);
     node.begin_drain(now, now, now);
-    CHECK(node.end_drain(now).posts.empty() == has_arrived);
+    node.end_drain(now);
+    CHECK(node.lost_posts() == (has_arrived ? 0 : 1));
     CHECK(stats().posts_failed == (has_arrived ? 0 : 1));
 }
 

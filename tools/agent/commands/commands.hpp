@@ -27,6 +27,8 @@ struct CommandContext {
     Memberlist list;
     std::shared_ptr<Keyring> keyring;     ///< Null without encryption.
     std::optional<serf::Serf> serf = {};  ///< Set only with --serf.
+    /// The value of --query-size if a gossip packet is smaller, and otherwise 0.
+    std::size_t query_bytes_beyond_packet = 0;
     /// The path from --tags-file; empty without that option.
     std::string tags_file = {};
     /// Returns whether the agent has a --keyring-file that it may write.

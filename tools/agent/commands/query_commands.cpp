@@ -64,8 +64,11 @@ Result<Json> send_query(CommandContext& node, const Json& arguments) {
                          "' must be at most 50s; 'memberlist-agent serf query' can wait longer"};
     const std::string payload = text_in(arguments, "payload");
     const auto replies = serf_in(node).query(text_in(arguments, "name"), as_bytes(payload), *options);
-    if (!replies) return naming_option(replies.error(), "--query-size");
-    return listed_replies(*replies);
+    if (replies) return listed_replies(*replies);
+    // A query that is too large only for a packet gets Serf's own advice.
+    const bool may_be_above_option =
+        text_in(arguments, "name").size() + payload.size() >= node.query_bytes_beyond_packet;
+    return may_be_above_option ? naming_option(replies.error(), "--query-size") : replies.error();
 }
 
 Result<Json> ask_query(serf::RpcClient& agent, const Json& arguments) {

@@ -7,10 +7,11 @@
 #include <fstream>
 #include <limits>
 #include <thread>
+#include <utility>
 
 #include "agent/events/exact_bytes.hpp"
+#include "agent/system/error_output.hpp"
 #include "agent/system/unix_flavors.hpp"
-#include "base/advice.hpp"
 #include "memberlist/version.hpp"
 #include "status/name_text.hpp"
 #include "text/json_output.hpp"
@@ -188,11 +189,16 @@ Result<std::map<std::string, std::string>> parse_pairs(const std::vector<std::st
     return pairs;
 }
 
+Result<void> leave_cluster(serf::Serf& node) {
+    Result<void> left = node.leave();
+    const bool has_left = node.local_member().status == serf::MemberStatus::left;
+    if (!left && left.error().code == Errc::timed_out && has_left)
+        complain(std::exchange(left, {}).error().message());
+    return left;
+}
+
 Error naming_option(Error error, const char* option) {
-    const bool is_above_setting = error.detail.find(user_event_size_exceeded) != std::string::npos ||
-                                  error.detail.starts_with(query_size_exceeded);
-    if (error.code == Errc::message_too_large && is_above_setting)
-        error.detail += std::string("; raise it with ") + option;
+    if (error.code == Errc::message_too_large) error.detail += std::string("; raise it with ") + option;
     return error;
 }
 

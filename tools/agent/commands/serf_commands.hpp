@@ -25,6 +25,10 @@ Result<std::map<std::string, std::string>> parse_pairs(const std::vector<std::st
 Result<Json> change_tags(CommandContext& node, const std::vector<std::string>& removed,
                          const std::map<std::string, std::string>& set_tags);
 
+// Leaves the cluster. For Go's agent, and so for `serf leave`, only the leave counts. So the user
+// events that the node has given up are logged, and are no error.
+Result<void> leave_cluster(serf::Serf& node);
+
 // If `error` reports an exceeded size, adds the option that raises the limit. Serf's own error
 // text, which the RPC has to keep, does not name it.
 Error naming_option(Error error, const char* option);

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/commands/serf_commands.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/secret.hpp"
 #include "base/plain_text.hpp"
-#include "base/seams/leave_error.hpp"
 
 namespace memberlist::agent {
 
@@ -169,10 +169,7 @@ void RpcSession::authorize(const Request& request) {
 }
 
 void RpcSession::leave(const Request& request) {
-    auto left = agent_.node.serf->leave();
-    // For Go's agent, and so for `serf leave`, only the leave counts. The log has the rest, as it
-    // has after a signal.
-    if (!left && is_of_announced_leave(left.error())) complain(std::exchange(left, {}).error().detail);
+    const auto left = leave_cluster(serf_in(agent_.node));
     // Use record() instead of answer(), which could block on a slow client and delay the agent's
     // exit.
     output_->record(rpc::message(request.id, left ? "" : left.error().message(), {}), true);

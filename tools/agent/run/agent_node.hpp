@@ -73,6 +73,7 @@ public:
     virtual void reload(const CommandContext& node) = 0;
     // Takes over the tags and handlers of `fresh`. After an error, nothing has changed.
     virtual Result<void> reconfigure(const CommandContext& /*node*/, const Options& /*fresh*/) { return {}; }
+    // Fails only if the cluster may have missed the leave. What the node has given up is logged.
     virtual Result<void> leave() = 0;
     // Returns `failure` if the node had to stop.
     virtual ExitCode shut_down() = 0;

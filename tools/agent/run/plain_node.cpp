@@ -1,5 +1,6 @@
 // The node of an agent without --serf.
 #include <mutex>
+#include <utility>
 
 #include "agent/node/agent_tables.hpp"
 #include "agent/node/consul_hints.hpp"
@@ -8,7 +9,9 @@
 #include "agent/options/meta_file.hpp"
 #include "agent/run/agent_node.hpp"
 #include "agent/run/seed_advice.hpp"
+#include "agent/system/error_output.hpp"
 #include "agent/system/worker.hpp"
+#include "base/seams/layer_calls.hpp"
 #include "memberlist/broadcast_queue.hpp"
 
 namespace memberlist::agent {
@@ -118,7 +121,11 @@ public:
             complain(options_.option_behind("metadata") + ": " + updated.error().message());
     }
 
-    Result<void> leave() override { return list_->leave(plain_leave_timeout); }
+    Result<void> leave() override {
+        Result<void> left = list_->leave(plain_leave_timeout);
+        if (!left && is_leave_announced(*list_)) complain(std::exchange(left, {}).error().message());
+        return left;
+    }
 
     ExitCode shut_down() override {
         list_->shutdown();

@@ -10,7 +10,6 @@
 #include "agent/system/user_signals.hpp"
 #include "agent/system/worker.hpp"
 #include "base/advice.hpp"
-#include "base/seams/leave_error.hpp"
 
 namespace memberlist::agent {
 
@@ -140,9 +139,8 @@ ExitCode serve_until_stopped(AgentNode& node, const CommandContext& context, con
     if (options.stats_every) print_stats();
     const ExitCode code = node.shut_down();
     if (left) return code;
-    const bool is_announced = is_of_announced_leave(left.error());
-    complain(is_announced ? left.error().detail : "could not leave the cluster: " + left.error().message());
-    return is_announced ? code : ExitCode::failure;
+    complain("could not leave the cluster: " + left.error().message());
+    return ExitCode::failure;
 }
 
 }  // namespace

@@ -79,7 +79,7 @@ bool SeedNodes::leave(std::uint32_t node) {
     record.has_left = true;
     if (!swarm_.hands_over) {
         forget_joins(record);
-        cluster_.begin(record.name, endpoint::Leave{timeout});
+        cluster_.begin(record.name, endpoint::AnnounceLeave{timeout});
         return false;
     }
     const Duration share = core::time_for_hand_over(cluster_.state(record.name), timeout);
@@ -99,7 +99,7 @@ void SeedNodes::announce_leave(std::uint32_t node) {
         cluster_.cancel(record.name, leave.operation);
     forget_joins(record);
     const Duration time_left = std::max(leave.deadline - cluster_.now(), Duration(1));
-    cluster_.world().begin(HostId{node}, leave.operation, endpoint::Leave{time_left});
+    cluster_.world().begin(HostId{node}, leave.operation, endpoint::AnnounceLeave{time_left});
 }
 
 // --- joining -------------------------------------------------------------------------------------

@@ -58,7 +58,7 @@ std::vector<NewsSpread> spread_leaves(std::size_t nodes, double loss, std::size_
         log.clear();
         const TimePoint begun = cluster.now();
         const std::string name = "n" + std::to_string(i);
-        cluster.begin(name, endpoint::Leave{});
+        cluster.begin(name, endpoint::AnnounceLeave{});
         cluster.run_for(time_per_leave);
         spreads.push_back(log.since(begun, nodes - i - 1));
         cluster.kill(name);

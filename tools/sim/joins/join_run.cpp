@@ -230,7 +230,7 @@ void JoinRun::join(JoiningNode& node) {
 void JoinRun::leave(JoiningNode& node) {
     watcher_.note(node.host, "leaves");
     node.has_left = true;
-    cluster_.begin(node.name, endpoint::Leave{5s});
+    cluster_.begin(node.name, endpoint::AnnounceLeave{5s});
     later(node, draw_time(20s), [this, &node] { one_in(2) ? join(node) : crash(node); });
 }
 

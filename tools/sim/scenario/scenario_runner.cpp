@@ -77,7 +77,7 @@ void ScenarioRunner::join_all() {
 void ScenarioRunner::leave(const std::string& name) {
     require_running(name);
     trace_.name_next_operation("leave");
-    cluster_.begin(name, endpoint::Leave{5s});
+    cluster_.begin(name, endpoint::AnnounceLeave{5s});
 }
 
 void ScenarioRunner::shutdown(const std::string& name) {

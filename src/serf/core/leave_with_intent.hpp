@@ -1,4 +1,4 @@
-// Leave: runs the steps in which this node leaves its cluster (Go: serf.go Leave).
+// LeaveWithIntent: runs the steps in which this node leaves its cluster (Go: serf.go Leave).
 //
 // Serf announces the leave in a message of its own (the leave intent) before memberlist leaves,
 // because a member that hears only of memberlist's leave believes that we failed. A node leaves
@@ -13,10 +13,10 @@
 
 namespace memberlist::serf {
 
-class Leave {
+class LeaveWithIntent {
 public:
     // The arguments outlive this object.
-    Leave(Context& context, Membership& membership, EventOutbox& outbox)
+    LeaveWithIntent(Context& context, Membership& membership, EventOutbox& outbox)
         : context_(context), membership_(membership), outbox_(outbox) {}
 
     // The sum of the time limits of all phases.
@@ -49,8 +49,8 @@ public:
     void on_intent_sent(TimePoint now, LamportTime intent) {
         if (phase_ != Phase::announcing || intent != intent_) return;
         phase_ = Phase::settling;
-        membership_.tell_small_cluster(intent_);
         deadline_ = now + (membership_.is_cluster_small() ? direct_settling_time : settling_time);
+        membership_.tell_small_cluster(intent_);
     }
     // Call it when memberlist's own leave, which the output LeaveNode asked for, has ended.
     void on_node_left(TimePoint now) {
