@@ -73,6 +73,12 @@ foreach(seed 3053 4456)
     memberlist_test(sim "sim: a paused caller keeps the rules of messages, seed ${seed}" messaging_cluster ${seed} ${seed})
 endforeach()
 
+add_executable(api_promises promises/judge.cpp promises/main.cpp promises/story.cpp)
+target_include_directories(api_promises PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_link_libraries(api_promises PRIVATE memberlist::serf_testing memberlist_warnings)
+memberlist_test(sim "sim: what the public API reports as done was done" api_promises 1 100)
+long_test("sim: what the public API reports as done was done, more seeds" api_promises 101 3000)
+
 memberlist_test(sim "sim: valid settings work in combination" settings_cluster 1 60)
 long_test("sim: valid settings work in combination, more seeds" settings_cluster 61 300)
 
