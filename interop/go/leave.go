@@ -13,8 +13,10 @@ import (
 const (
 	// After this many transmissions, other members carry a broadcast on without its sender.
 	transmitsBeforeLeaving = 3
-	drainPollInterval      = 5 * time.Millisecond
-	longestRoundTrip       = 500 * time.Millisecond
+	// Gossip has told all members of a join after this many rounds.
+	roundsOfJoin      = 5
+	drainPollInterval = 5 * time.Millisecond
+	longestRoundTrip  = 500 * time.Millisecond
 )
 
 // Leave finishes the node's work and tells the cluster, within the timeout, or without a limit if
@@ -158,6 +160,16 @@ func (n *Node) awaitedWork() map[*work]struct{} {
 	return all
 }
 
+// awaitNewsOfJoin keeps a leave from replacing the news of our join before it has reached m, which
+// would then drop our message. C++ sends m that news itself, but memberlist has no such call. It
+// needs n.mu.
+func (n *Node) awaitNewsOfJoin(m *member) {
+	known := m.joinedAt.Add(roundsOfJoin * n.config.GossipInterval)
+	if m.node.Name != n.config.Name && known.After(n.joinIsKnownAt) && !n.isLeaving.Load() {
+		n.joinIsKnownAt = known
+	}
+}
+
 func (n *Node) finishOwnWork(ctx context.Context) {
 	n.mu.Lock()
 	n.isLeaving.Store(true)
@@ -176,6 +188,9 @@ func (n *Node) finishOwnWork(ctx context.Context) {
 func (n *Node) hasOpenWork(countsRequests bool) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if time.Now().Before(n.joinIsKnownAt) {
+		return true
+	}
 	for w := range n.openWork {
 		if (w.isSend && n.members[w.member] != nil) || (!w.isSend && countsRequests) {
 			return true

@@ -5,6 +5,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -180,6 +181,41 @@ func TestAnUnfinishedSendFailsALeaveUnlessItsMemberHasLeft(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheMessageOfAShortJobArrives(t *testing.T) {
+	simulate(t, func(w *network) {
+		handled, options := counts(0)
+		w.start("seed", Options{})
+		w.start("receiver", options)
+		w.plain("x y z")
+		for i := range 5 {
+			job := w.create(fmt.Sprint("job", i), Options{})
+			began := time.Now()
+			w.joinOnly(job, "seed")
+			w.ok(job.Send(w.Context(), "receiver", "t", nil))
+			w.ok(<-leaveAndStop(job, time.Minute))
+			expect(w, []int64{handled.Load()}, int64(i+1))
+			gossipTime := roundsOfJoin * job.config.GossipInterval
+			expect(w, []bool{time.Since(began) >= gossipTime, time.Since(began) < 2*gossipTime}, true, true)
+			time.Sleep(time.Minute)
+		}
+	})
+}
+
+func TestAnEarlyMessageArrivesAlthoughItsSenderJoinsAndLeavesAtOnce(t *testing.T) {
+	simulate(t, func(w *network) {
+		handled, options := counts(0)
+		a := w.start("a", options)
+		inject(a, "job", nil)
+		synctest.Wait()
+		a.mu.Lock()
+		a.former["job"] = &member{goneAt: time.Now()}
+		a.mu.Unlock()
+		a.joined.raise()
+		synctest.Wait()
+		expect(w, []int64{handled.Load()}, 1)
+	})
 }
 
 func TestASendThatFailsDuringALeaveFailsIt(t *testing.T) {

@@ -91,6 +91,9 @@ func (n *Node) send(ctx context.Context, name string, e envelope, onStream bool)
 		return fmt.Errorf("%w: %q", ErrNoMember, name)
 	}
 	to := m.node
+	if e.kind == kindMessage && !m.listsUs && !strings.HasPrefix(e.topic, tablePrefix) {
+		n.awaitNewsOfJoin(m)
+	}
 	n.mu.Unlock()
 
 	e.sender = n.config.Name
@@ -141,16 +144,21 @@ type earlyMessage struct {
 
 func (m earlyMessage) hasExpired() bool { return time.Since(m.arrival) > earlyMessageWait }
 
+// senderOf returns the member that has sent the envelope, or nil. It needs n.mu.
+func (n *Node) senderOf(e envelope) *member {
+	// A request waits for its sender's return, because only then is there an address to answer.
+	isRequest := e.kind == kindRequest || e.kind == kindStreamRequest
+	if m := n.former[e.sender]; m != nil && !isRequest && time.Since(m.goneAt) < formerMemberGrace {
+		return m
+	}
+	return n.members[e.sender]
+}
+
 // admit reports whether to deliver the envelope now.
 func (n *Node) admit(e envelope) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	sender := n.members[e.sender]
-	// A request waits for its sender's return, because only then is there an address to answer.
-	isRequest := e.kind == kindRequest || e.kind == kindStreamRequest
-	if m := n.former[e.sender]; m != nil && !isRequest && time.Since(m.goneAt) < formerMemberGrace {
-		sender = m
-	}
+	sender := n.senderOf(e)
 	if e.kind == kindBroadcast {
 		return sender != nil && n.admitBroadcast(sender, e)
 	}
@@ -180,7 +188,7 @@ func (n *Node) deliverEarlyMessages() {
 		var due, rest []earlyMessage
 		n.mu.Lock()
 		for _, m := range slices.DeleteFunc(n.early, earlyMessage.hasExpired) {
-			if n.members[m.sender] != nil {
+			if n.senderOf(m.envelope) != nil { // it may have left again already
 				due = append(due, m)
 			} else {
 				rest = append(rest, m)
