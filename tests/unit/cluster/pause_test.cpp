@@ -114,7 +114,7 @@ TEST_CASE("pause() refuses an unknown name and a negative duration") {
 
 TEST_CASE("a paused node gets a reliable message whose sender has closed the stream meanwhile") {
     testing::Network network;
-    std::vector<Memberlist> nodes = cluster(network, 2);
+    std::vector<Memberlist> nodes = test::cluster(network, 2);
     network.pause("n1", 500ms);
     REQUIRE(nodes[0].send_reliable(nodes[1].local_node(), as_bytes("text")));
     network.run_for(2s);
