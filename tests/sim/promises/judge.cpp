@@ -80,7 +80,10 @@ private:
             const Run& receiver = ledger_.runs[run];
             const bool is_for_it =
                 call.to.empty() ? call.kind == Kind::event || run != call.run : receiver.name == call.to;
-            const TimePoint needed_until = call.to.empty() ? never : call.time + ample_time;
+            // A leave handles what has arrived, and send_reliable() does not queue.
+            const bool arrives_soon = call.kind == Kind::reliable;
+            const TimePoint needed_until =
+                call.to.empty() ? never : call.time + (arrives_soon ? 100ms : ample_time);
             if (!is_for_it || receiver.started + ample_time > call.time || receiver.end() < needed_until)
                 continue;
             // Such a seed may lack the event clock, and members ignore events before their join.

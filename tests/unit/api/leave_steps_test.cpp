@@ -119,6 +119,28 @@ TEST_CASE_METHOD(Leaver, "a post whose failure has not been reported yet counts,
     CHECK(result_of(id) == "the node has left, but has given up 1 post");
 }
 
+TEST_CASE_METHOD(Leaver, "our own leave does not excuse a post to ourselves") {
+    const OpId id = leave(1min);
+    end_step();
+    node.send(now, {.to = member("a"), .message = message});
+    node.on_gone(now, {.node = member("a"), .graceful = true});
+    steps.on_stopped();
+    CHECK(node.lost_posts() == 1);
+    CHECK(result_of(id) == "shutting_down");
+}
+
+TEST_CASE_METHOD(Leaver, "a later leave finishes the messages that have arrived since the first") {
+    leave(10s);
+    end_step();
+    end_step();
+    waiting.on_packet({});
+    const OpId later = leave(10s);
+    CHECK(steps.awaits_arrivals());
+    end_step();
+    end_step();
+    CHECK(result_of(later) == "open");
+}
+
 TEST_CASE_METHOD(Leaver, "the shortest timeout bounds the first steps, and then ends only its own call") {
     post();
     const OpId patient = leave(1min);
