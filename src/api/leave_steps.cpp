@@ -19,7 +19,7 @@ LeaveSteps::LeaveSteps(Host& host, messaging::Messaging& topics, const WaitingMe
 
 void LeaveSteps::add_waiter(TimePoint now, OpId id, TimePoint called, Duration timeout) {
     const auto deadline = deadline_after(called, timeout);
-    const Waiter added = waiters_.emplace_back(Waiter{id, deadline.value_or(TimePoint::max())});
+    const Waiter added = waiters_.emplace_back(Waiter{id, deadline});
     if (step_ == Step::idle) enter(Step::draining);
     const TimePoint end_of_patience = called + (deadline ? timeout / 2 : tcp_timeout_);
     if (step_ == Step::draining)
@@ -33,7 +33,7 @@ void LeaveSteps::advance(TimePoint now) {
     // 1. Our open requests, posts and broadcasts are done, or their time is over.
     if (has_ended(Step::draining, now)) {
         end_drain(now);
-        host_.hand_over(next_operation(), std::ranges::min(waiters_, {}, &Waiter::deadline).time_left(now));
+        host_.hand_over(next_operation(), std::ranges::min(waiters_, {}, &Waiter::latest_end).time_left(now));
     }
     // 2. Members have merged the delegate's state.
     if (has_ended(Step::handing_over, now)) {
@@ -120,7 +120,7 @@ void LeaveSteps::end_drain(TimePoint now) try {
 // The first two steps end in time by themselves, and the node must leave however late it is.
 TimePoint LeaveSteps::expiry_of(const Waiter& waiter) const {
     const bool is_announcer = step_ == Step::announcing && waiter.id == progress_.announcer;
-    return step_ < Step::announcing || is_announcer ? TimePoint::max() : waiter.deadline;
+    return step_ < Step::announcing || is_announcer ? TimePoint::max() : waiter.latest_end();
 }
 
 std::size_t LeaveSteps::waiting_user_messages() const {
@@ -128,7 +128,8 @@ std::size_t LeaveSteps::waiting_user_messages() const {
 }
 
 bool LeaveSteps::has_backlog() const {
-    return waiting_user_messages() > 0 || topics_.deliveries().has_any_until(progress_.arrived_by) ||
+    const TimePoint arrived_by = progress_.arrived_by.value_or(TimePoint::max());
+    return waiting_user_messages() > 0 || topics_.deliveries().has_any_until(arrived_by) ||
            topics_.has_open_posts(messaging::every_message) || topics_.has_broadcasts_to_send();
 }
 
@@ -150,8 +151,8 @@ Error LeaveSteps::result_after(std::error_code cause) const try {
     const auto add = [&](std::size_t count, std::string_view noun) {
         if (count > 0) given_up.push_back(counted(count, noun));
     };
-    add(waiting_user_messages() + topics_.deliveries().messages_until(progress_.arrived_by),
-        "received message");
+    const TimePoint arrived_by = progress_.arrived_by.value_or(TimePoint::max());
+    add(waiting_user_messages() + topics_.deliveries().messages_until(arrived_by), "received message");
     add(topics_.lost_posts(), "post");
     add(progress_.dropped_broadcasts + topics_.unsent_broadcasts(), "broadcast");
     if (progress_.has_lost_state)

@@ -62,11 +62,12 @@ private:
     enum class Step : std::uint8_t { idle, draining, handing_over, announcing, refusing, finishing };
     struct Waiter {
         OpId id;
-        TimePoint deadline = TimePoint::max();
+        std::optional<TimePoint> deadline;
 
+        TimePoint latest_end() const { return deadline.value_or(TimePoint::max()); }
         // Never zero if there is a deadline, because a timeout of zero means no limit.
         Duration time_left(TimePoint now) const {
-            return deadline == TimePoint::max() ? no_timeout : std::max(deadline - now, Duration(1));
+            return deadline ? std::max(*deadline - now, Duration(1)) : no_timeout;
         }
     };
     struct Progress {
@@ -75,7 +76,7 @@ private:
         OpId announcer{};  // the call whose timeout the announcement has
         TimePoint end_of_refusing{};
         // The last received messages that the leave finishes, or else a flood would prolong it.
-        TimePoint arrived_by = TimePoint::max();
+        std::optional<TimePoint> arrived_by{};
         std::optional<std::uint64_t> last_user_message{};  // see WaitingMessages::last_number()
     };
 

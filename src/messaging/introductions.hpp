@@ -5,6 +5,7 @@
 // Go has no counterpart, because its messages name no sender. Not thread-safe.
 #pragma once
 
+#include <optional>
 #include <set>
 
 #include "messaging/message_queue.hpp"
@@ -19,19 +20,21 @@ public:
 
     // We have begun to list a member, or ourselves.
     void on_joined(TimePoint now, bool is_us) {
-        if (is_us || now >= news_until_) told_.clear();
+        if (is_us || !is_news(now)) told_.clear();
         news_until_ = now + time_of_news;
     }
     void on_gone(const std::string& member) { told_.erase(member); }
 
     // Call it before `message` goes out.
     void precede(TimePoint now, const Outgoing& message, Wire& wire) {
-        if (now < news_until_ && message.takes_preface() && told_.insert(message.to.name).second)
+        if (is_news(now) && message.takes_preface() && told_.insert(message.to.name).second)
             wire.introduce(message.to);
     }
 
 private:
-    TimePoint news_until_ = TimePoint::min();
+    bool is_news(TimePoint now) const { return news_until_ && now < *news_until_; }
+
+    std::optional<TimePoint> news_until_;
     std::set<std::string> told_;
 };
 

@@ -60,13 +60,13 @@ Error standstill_of(const Engine& engine) {
 Result<void> await_engine(Engine& engine, Duration timeout, GiveUp give_up,
                           FunctionRef<bool(Duration)> ends_within) {
     TimePoint now = engine.now();
-    const TimePoint deadline = deadline_after(now, timeout).value_or(TimePoint::max());
+    const std::optional<TimePoint> deadline = deadline_after(now, timeout);
     const Duration tcp_timeout = engine.stream_limits().timeout;
-    const bool minds_callbacks = give_up != GiveUp::never && deadline == TimePoint::max();
+    const bool minds_callbacks = give_up != GiveUp::never && !deadline;
     const bool minds_executor = give_up == GiveUp::if_stuck_or_not_run && engine.is_on_executor();
     StallWatch watch(engine, now);
-    for (bool was_stalled = false; now < deadline;) {
-        if (ends_within(std::min(deadline, now + look_interval) - now)) return {};
+    for (bool was_stalled = false; !deadline || now < *deadline;) {
+        if (ends_within(deadline ? std::min(*deadline - now, look_interval) : look_interval)) return {};
         now = engine.now();
         const bool is_stuck = watch.time_in_one_callback(now) >= std::max(stuck_callback_time, tcp_timeout);
         const bool is_stalled = (minds_callbacks && is_stuck) ||

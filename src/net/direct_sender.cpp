@@ -136,7 +136,10 @@ Result<void> DirectSender::Call::await_room(TimePoint due) const {
         const Duration left = std::min(due, end_) - steady_now();
         if (sender_.is_stopped_ || left <= Duration::zero()) return interruption();
         const auto time = std::chrono::ceil<std::chrono::milliseconds>(std::min(left, longest_poll));
-        if (os::await_sockets({&state, 1}, time) > 0) return {};
+        const int ready = os::await_sockets({&state, 1}, time);
+        if (ready > 0) return {};
+        if (const auto error = os::last_socket_error(); ready < 0 && error != std::errc::interrupted)
+            return failure(error);
     }
 }
 
