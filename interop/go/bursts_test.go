@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"context"
+	"hash/crc32"
 	"slices"
 	"strconv"
 	"sync"
@@ -58,7 +59,7 @@ func TestABurstArrivesWithEverySetting(t *testing.T) {
 				c.SecretKey, c.Label, c.HandoffQueueDepth = make([]byte, 4*(bits&4)), "my label"[:bits&8], 8
 			}
 			handled, options := counts(time.Millisecond)
-			a, _ := w.start("a", Options{}, settings), w.start("b", options, settings)
+			a, _ := w.start("a", Options{}, settings), withoutConnections(w.start("b", options, settings))
 			for range 100 {
 				w.ok(a.Send(w.Context(), "b", "t", make([]byte, 500)))
 			}
@@ -112,12 +113,13 @@ func TestASenderDoesNotOverrunTheSocketOfABusyMember(t *testing.T) {
 	for _, senders := range []int{1, 50} {
 		simulate(t, func(w *network) {
 			handled, options := counts(0)
-			w.create("b", options, func(c *memberlist.Config) {
+			b := w.create("b", options, func(c *memberlist.Config) {
 				socket := stockSocket{c.Transport.(*port), make(chan *memberlist.Packet, 4096)}
 				socket.packets = make(chan *memberlist.Packet, 2*burst)
 				c.Transport = socket
 				go socket.run(w.within(20 * time.Second))
 			}, quiet)
+			withoutConnections(b)
 			a := w.create("a", Options{}, quiet)
 			w.joinOnly(a, "b")
 			var sending sync.WaitGroup
@@ -147,6 +149,12 @@ func TestAMemberWithoutThisPackageDoesNotDelayABurst(t *testing.T) {
 	})
 }
 
+// learnsOf has a node find out whether a member keeps connections.
+func (w *network) learnsOf(n *Node, member string) {
+	w.ok(n.Send(w.Context(), member, "first", nil))
+	time.Sleep(n.config.ProbeTimeout)
+}
+
 // silence drops every packet from now on.
 func (w *network) silence() {
 	w.mu.Lock()
@@ -158,6 +166,7 @@ func TestASilentMemberGetsOneWindowInEachProbeTimeout(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("b", quiet)
 		a := w.start("a", Options{}, quiet)
+		w.learnsOf(a, "b")
 		w.silence()
 		charge, began := socketCharge(len(envelope{sender: "a", topic: "t"}.encode())), time.Now()
 		for sent := 0; sent < 9*windowBytes/2; sent += charge {
@@ -169,13 +178,18 @@ func TestASilentMemberGetsOneWindowInEachProbeTimeout(t *testing.T) {
 
 func TestASlowSenderSendsNothingButItsMessages(t *testing.T) {
 	simulate(t, func(w *network) {
-		a, b := w.start("a", Options{}), w.start("b", Options{})
+		a, b := w.start("a", Options{}), withoutConnections(w.start("b", Options{}))
 		for range 500 {
 			w.ok(a.Send(w.Context(), "b", "t", nil))
 			time.Sleep(10 * time.Millisecond)
 		}
 		expect(w, []uint64{b.Stats().Received}, 500)
 	})
+}
+
+func compound(first, second []byte) []byte {
+	head := be.AppendUint16(be.AppendUint16([]byte{packetCompound, 2}, uint16(1+len(first))), uint16(1+len(second)))
+	return slices.Concat(head, []byte{packetUser}, first, []byte{packetUser}, second)
 }
 
 func TestOnlyPacketsThatMemberlistWouldAcceptBypassIt(t *testing.T) {
@@ -188,7 +202,12 @@ func TestOnlyPacketsThatMemberlistWouldAcceptBypassIt(t *testing.T) {
 	}
 	message := envelope{sender: "a", topic: "t", payload: make([]byte, 200)}.encode()
 	packetOf := func(c *memberlist.Config, second []byte) []byte {
-		packet, _ := encodeCompound(c, &memberlist.Node{PMax: firstProtocolWithChecksums}, message, second)
+		packet := compound(message, second)
+		packet = append(be.AppendUint32([]byte{packetChecksum}, crc32.ChecksumIEEE(packet)), packet...)
+		if c.Keyring != nil {
+			gcm, _ := cipherOf(c.Keyring.GetPrimaryKey())
+			packet = gcm.Seal([]byte{encryptionUnpadded}, nil, packet, []byte(c.Label))
+		}
 		packet, _ = memberlist.AddLabelHeaderToPacket(packet, c.Label)
 		return packet
 	}
@@ -222,7 +241,7 @@ func TestABurstArrivesOverSocketsWithTheStockBuffer(t *testing.T) {
 		}
 	}})
 	expect(t, []error{err}, nil)
-	defer b.Shutdown()
+	defer withoutConnections(b).Shutdown()
 	const stockLimit = 212_992 // net.core.rmem_max
 	expect(t, []error{b.transport.NodeAwareTransport.(*sockets).udp.SetReadBuffer(stockLimit)}, nil)
 	a := createOnLoopback(t, patient("a"))
@@ -285,6 +304,7 @@ func TestAMessageThatWaitsFailsIfItsMemberGoesMeanwhile(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("b", quiet)
 		a := w.start("a", Options{}, quiet)
+		w.learnsOf(a, "b")
 		w.silence()
 		charge := socketCharge(len(envelope{sender: "a", topic: "t"}.encode()))
 		for sent := 0; sent < windowBytes; sent += charge {

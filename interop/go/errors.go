@@ -15,7 +15,7 @@ var (
 	ErrNoHandler = errors.New("no handler")
 	ErrFailed    = errors.New("the member reports a failure")
 	ErrShutdown  = errors.New("the node has shut down")
-	// ErrStream wraps the network's error if a stream could not be opened or written.
+	// ErrStream wraps the network's error if a connection could not be opened, or has failed for good.
 	ErrStream = errors.New("the stream has failed")
 )
 
@@ -30,14 +30,18 @@ var (
 	ErrNoResponse = errors.New("the member has dropped the request")
 )
 
-// The first byte of a failure. See "Requests" in docs/internals/topics.md.
+// The status codes of failures and confirmations. See "Requests" in docs/internals/topics.md.
 const (
-	verdictNoHandler = 1 + iota
+	verdictAccepted = iota
+	verdictNoHandler
 	verdictLeaving
 	verdictUncertain
 	verdictFailed
 	verdictDropped
 	verdictOverloaded
+	verdictHeld
+	verdictPiece
+	verdictFull
 )
 
 // refusal has the text of its first error, and matches all of them.

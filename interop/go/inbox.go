@@ -81,7 +81,9 @@ func (n *Node) sortPackets() {
 			}
 		} else {
 			for _, message := range envelopes {
-				n.onEnvelope(message, true)
+				if !n.onEnvelope(message, inPacket) {
+					break
+				}
 			}
 		}
 		t.arrived.sorted.Add(1)
@@ -101,12 +103,13 @@ func isNewsOfTable(message []byte) bool {
 type messageQueue struct {
 	filled signal
 
-	mu      sync.Mutex // is held with no other lock of the node
-	tickets uint64
-	waiting []waitingMessage // oldest first
-	bytes   int              // of the waiting
-	running map[uint64]struct{}
-	drops   dropWarning
+	mu       sync.Mutex // is held with no other lock of the node
+	tickets  uint64
+	waiting  []waitingMessage // oldest first
+	bytes    int              // of the waiting
+	running  map[uint64]struct{}
+	drops    dropWarning
+	isClosed bool // to messages that would be confirmed
 }
 
 type waitingMessage struct {
@@ -130,6 +133,21 @@ func (q *messageQueue) add(m Message) {
 		q.drops.count()
 		return
 	}
+	q.push(m)
+}
+
+// offer is for a message whose sender tries again. It leaves a quarter of the room to packets.
+func (q *messageQueue) offer(m Message) (isTaken bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.isClosed || len(q.waiting) >= maxInboxMessages*3/4 || q.bytes+sizeOf(m) > maxInboxBytes*3/4 {
+		return false
+	}
+	q.push(m)
+	return true
+}
+
+func (q *messageQueue) push(m Message) {
 	q.tickets++
 	q.waiting, q.bytes = append(q.waiting, waitingMessage{m, q.tickets}), q.bytes+sizeOf(m)
 	q.filled.raise()
@@ -164,9 +182,11 @@ func (q *messageQueue) end(ticket uint64) {
 	delete(q.running, ticket)
 }
 
-func (q *messageQueue) lastTicket() uint64 {
+// close returns the last ticket. Later messages might not be handled, so none is confirmed.
+func (q *messageQueue) close() (last uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.isClosed = true
 	return q.tickets
 }
 
@@ -185,7 +205,7 @@ func (q *messageQueue) unhandledUpTo(last uint64) int {
 func (q *messageQueue) clear() (dropped int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	dropped, q.waiting, q.bytes = len(q.waiting), nil, 0
+	dropped, q.waiting, q.bytes, q.isClosed = len(q.waiting), nil, 0, true
 	return dropped
 }
 

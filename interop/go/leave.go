@@ -23,8 +23,8 @@ const (
 // that is 0. It takes these steps:
 //
 //  1. It refuses new requests with [ErrLeaving], and finishes its running handlers, its open
-//     requests and sends, and its queued broadcasts. This may take half of the timeout. Without
-//     one, requests get TCPTimeout.
+//     requests, sends and posts, and its queued broadcasts.
+//     This may take half of the timeout. Without one, requests get TCPTimeout.
 //  2. It announces the leave, as [memberlist.Memberlist.Leave] does.
 //  3. If it has served requests, it stays for half a second, or ProbeTimeout if that is shorter,
 //     and refuses those that were under way.
@@ -34,9 +34,9 @@ const (
 // A handler of requests or messages must call Leave in a new goroutine, or it waits for itself.
 //
 // If its time is too short, the node has left anyway. The error then matches
-// [context.DeadlineExceeded], and says what was given up. A send that fails meanwhile counts, too,
-// unless its member has announced its own leave. A request does not count if the other member has
-// failed or left, or answers no ping. Leave also fails with [ErrShutdown].
+// [context.DeadlineExceeded], and says what was given up. A send or post that fails meanwhile
+// counts, too, unless its member has announced its own leave. A request does not count if the other
+// member has failed or left, or answers no ping. Leave also fails with [ErrShutdown].
 func (n *Node) Leave(timeout time.Duration) error {
 	began, whole, half := time.Now(), n.ctx, n.ctx
 	if timeout > 0 {
@@ -85,7 +85,7 @@ func (l *losses) add(count int, what string) {
 	}
 }
 
-// work is a send, a request or a running handler that Leave waits for. n.mu guards it.
+// work is a send, a post, a request or a running handler that Leave waits for. n.mu guards it.
 type work struct {
 	member string // the other side; empty while RequestOwner has chosen none
 	isSend bool
@@ -176,9 +176,10 @@ func (n *Node) finishOwnWork(ctx context.Context) {
 	n.gossip.lastAwaited = n.gossip.number
 	n.wakeJoinWaiters()
 	n.mu.Unlock()
-	// A request need never end. A send does, because its stream fails without progress.
-	_, hasTimeout := ctx.Deadline()
 	began := time.Now()
+	n.repeatLatestAnswers(ctx)
+	// A request need never end. A send does, because its connection fails without progress.
+	_, hasTimeout := ctx.Deadline()
 	pollUntil(ctx, func() bool {
 		awaitsRequests := hasTimeout || time.Since(began) < n.config.TCPTimeout
 		return !n.hasOpenWork(awaitsRequests) && n.unsentBroadcasts() == 0
@@ -253,7 +254,7 @@ func (n *Node) lastAcceptedMessage(ctx context.Context) uint64 {
 	packets := n.transport.arrived
 	added := packets.added.Load()
 	pollUntil(ctx, func() bool { return packets.sorted.Load() >= added })
-	return n.inbox.lastTicket()
+	return n.inbox.close()
 }
 
 // stayForRequestsUnderWay keeps the process from ending while a request is under way, whose caller

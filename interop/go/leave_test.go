@@ -187,7 +187,7 @@ func TestTheMessageOfAShortJobArrives(t *testing.T) {
 	simulate(t, func(w *network) {
 		handled, options := counts(0)
 		w.start("seed", Options{})
-		w.start("receiver", options)
+		withoutConnections(w.start("receiver", options))
 		w.plain("x y z")
 		for i := range 5 {
 			job := w.create(fmt.Sprint("job", i), Options{})
@@ -332,7 +332,7 @@ func TestLaterBroadcastsDoNotHoldALeaveBack(t *testing.T) {
 
 func TestLeaveWaitsForASendUnderWay(t *testing.T) {
 	simulate(t, func(w *network) {
-		_, b := w.start("a", Options{}), w.start("b", Options{})
+		_, b := withoutConnections(w.start("a", Options{})), w.start("b", Options{})
 		w.throttle("a", time.Millisecond)
 		sent := inBackground(func() error { return b.Send(w.Context(), "a", "t", []byte(large)) })
 		w.ok(<-leaveAndStop(b, time.Minute))

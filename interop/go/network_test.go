@@ -28,6 +28,7 @@ type network struct {
 	mu    sync.Mutex
 	ports map[string]*port // by address
 	drops func(from, to string, packet []byte) bool
+	pipes []*pipe
 	// shape may replace the dialer's end of a stream.
 	shape func(to string, conn net.Conn) net.Conn
 }
@@ -124,13 +125,13 @@ func (w *network) shapeStreamsTo(name string, shape func(net.Conn) net.Conn) {
 }
 
 // throttle has all streams to a member share one link.
-func (w *network) throttle(name string, timePerByte time.Duration) *link {
-	l := &link{timePerByte: timePerByte, turn: make(semaphore, 1)}
+func (w *network) throttle(name string, timePerByte time.Duration) *cable {
+	l := &cable{timePerByte: timePerByte, turn: make(semaphore, 1)}
 	w.shapeStreamsTo(name, func(conn net.Conn) net.Conn { return slowConn{conn, l} })
 	return l
 }
 
-type link struct {
+type cable struct {
 	timePerByte time.Duration
 	turn        semaphore
 	bytes       atomic.Int64
@@ -138,7 +139,7 @@ type link struct {
 
 type slowConn struct {
 	net.Conn
-	*link
+	*cable
 }
 
 func (c slowConn) Write(data []byte) (int, error) {
@@ -149,8 +150,16 @@ func (c slowConn) Write(data []byte) (int, error) {
 	return c.Conn.Write(data)
 }
 
+// withoutConnections has a node hang up on each dialer, as release 0.10.0 does.
+func withoutConnections(n *Node) *Node {
+	for n.accepted.tryAcquire() {
+	}
+	return n
+}
+
 func (w *network) isolate(name string) {
 	w.drop(func(from, to string, _ []byte) bool { return from == name || to == name })
+	w.cutStreamsOf(name)
 }
 
 func (w *network) lose(percent int) {
@@ -254,14 +263,57 @@ func (p *port) DialTimeout(address string, timeout time.Duration) (net.Conn, err
 		time.Sleep(timeout)
 		return nil, errors.New("unreachable")
 	}
-	near, far := net.Pipe()
-	to.streams <- far
+	dialer, receiver := net.Pipe()
+	ends := &pipe{from: p.name, to: to.name, dialer: dialer}
+	near := pipeEnd{dialer, ends}
+	to.streams <- pipeEnd{receiver, ends}
 	p.network.mu.Lock()
 	defer p.network.mu.Unlock()
+	p.network.pipes = append(p.network.pipes, ends)
 	if p.network.shape != nil {
 		return p.network.shape(to.name, near), nil
 	}
 	return near, near.SetDeadline(time.Now().Add(timeout))
+}
+
+// pipe is a stream. Once it is cut, nothing crosses it any more, not even its end.
+type pipe struct {
+	from, to string
+	dialer   net.Conn
+	isCut    atomic.Bool
+	isClosed atomic.Bool
+}
+
+type pipeEnd struct {
+	net.Conn
+	*pipe
+}
+
+func (e pipeEnd) Write(data []byte) (int, error) {
+	if e.isCut.Load() {
+		return len(data), nil
+	}
+	return e.Conn.Write(data)
+}
+
+func (e pipeEnd) Close() error {
+	if e.isClosed.Store(true); e.isCut.Load() {
+		return e.SetDeadline(time.Now()) // ends the reads of this end alone
+	}
+	return e.Conn.Close()
+}
+
+// streamsOf returns all streams that a node has dialed or accepted.
+func (w *network) streamsOf(name string) []*pipe {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(w.pipes), func(p *pipe) bool { return p.from != name && p.to != name })
+}
+
+func (w *network) cutStreamsOf(name string) {
+	for _, p := range w.streamsOf(name) {
+		p.isCut.Store(true)
+	}
 }
 
 func (p *port) Shutdown() error {

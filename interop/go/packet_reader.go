@@ -6,13 +6,18 @@ package cluster
 import (
 	"bytes"
 	"compress/lzw"
-	"crypto/aes"
-	"crypto/cipher"
 	"hash/crc32"
 	"io"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/memberlist"
+)
+
+const (
+	packetDead     = 5
+	packetCompound = 7
+	packetUser     = 8
+	packetChecksum = 12
 )
 
 // packetReader is for one goroutine.
@@ -67,34 +72,13 @@ func (r *packetReader) open(packet []byte) []byte {
 	if !r.config.EncryptionEnabled() {
 		return data
 	}
-	for _, key := range r.config.Keyring.GetKeys() {
-		if plain := decrypt(key, data, r.config.Label); plain != nil {
-			return plain
-		}
+	if plain := decrypt(r.config.Keyring, nil, data, []byte(r.config.Label)); plain != nil {
+		return plain
 	}
 	if r.config.GossipVerifyIncoming {
 		return nil
 	}
 	return data
-}
-
-func decrypt(key, data []byte, label string) []byte {
-	block, err := aes.NewCipher(key)
-	if err != nil || len(data) == 0 || data[0] > encryptionUnpadded {
-		return nil
-	}
-	gcm, err := cipher.NewGCMWithRandomNonce(block)
-	if err != nil {
-		return nil
-	}
-	plain, err := gcm.Open(nil, nil, data[1:], []byte(label))
-	if err != nil || len(plain) == 0 {
-		return nil
-	}
-	if data[0] == encryptionPadded {
-		return plain[:max(0, len(plain)-int(plain[len(plain)-1]))]
-	}
-	return plain
 }
 
 func withoutChecksum(data []byte) []byte {

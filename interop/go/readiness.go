@@ -19,9 +19,11 @@ const (
 	joinPending joinOutcome = iota
 	// The first attempt has a connection, and waits for the answer.
 	joinConnected
-	// Another node has sent its member list, and we have merged it.
+	// Another node has sent its member list, we have merged it, and that node now lists us.
 	joinSucceeded
-	// The same, but that list has our name at another address, so the node has not accepted us.
+	// The same, but it does not list us, or could not be asked.
+	joinUnlisted
+	// The same, but its list has our name at another address, so it has not accepted us.
 	joinShowedNameTaken
 	// The address is ours, or leads back to us.
 	joinReachedUs
@@ -61,6 +63,8 @@ const (
 	outvoted
 	// A seed that may have more members still has time to answer.
 	awaitsSeeds
+	// We have a member list, but its node has not accepted us.
+	unlisted
 	// We list members, but have no member list. Gossip names single members.
 	needsMemberList
 	// No seed has answered, and the node is no seed itself.
@@ -89,6 +93,8 @@ func decideReadiness(f readinessFacts) readiness {
 		return awaitsSeeds
 	case hasCompany && (f.count(joinSucceeded) > 0 || f.askedMember == joinSucceeded):
 		return ready
+	case f.count(joinUnlisted) > 0:
+		return unlisted
 	case hasCompany: // there is a cluster, so the node founds none
 		return needsMemberList
 	}
@@ -137,6 +143,7 @@ func (f readinessFacts) addressesWith(outcomes ...joinOutcome) (addresses []stri
 // explain gives the cause and the remedy for a node that is not ready.
 func (f readinessFacts) explain(r readiness) string {
 	seeds := func(outcomes ...joinOutcome) string { return someOf(f.addressesWith(outcomes...)) }
+	const adviceOnRefusal = "Check the allowed networks of the members, and their Merge and Alive delegates"
 	switch r {
 	case nameIsTaken:
 		return "the cluster lists its name at another address. Give each node a name of its own. If that was an " +
@@ -145,7 +152,12 @@ func (f readinessFacts) explain(r readiness) string {
 		return "the join fails with " + seeds(joinRefused) + ". Give all members the same key, and check their Merge delegates"
 	case awaitsSeeds:
 		return "it waits for the answers of " + seeds(joinPending, joinConnected) + ". Check that TCP gets through"
+	case unlisted:
+		return "it has the member list of " + seeds(joinUnlisted) + ", but is not listed there. " + adviceOnRefusal
 	case needsMemberList:
+		if f.askedMember == joinUnlisted {
+			return "it has the list of a member, but is not listed there. " + adviceOnRefusal
+		}
 		return "it has heard of members, but none has sent its member list. Check that TCP gets through to them"
 	case doubtsLabel:
 		return "the connection closes without an answer at " + seeds(joinHungUp) +

@@ -34,6 +34,10 @@ func TestTheRuleOfReadiness(t *testing.T) {
 		{name: "a founder waits for each dial", seeds: seeds{us, pending}, members: 1, since: time.Hour, expected: awaitsSeeds},
 		{name: "a founder waits for each answer", seeds: seeds{us, connected}, members: 1, since: time.Hour, expected: awaitsSeeds},
 
+		{name: "a list is no acceptance", seeds: seeds{joinUnlisted, us}, members: 3, expected: unlisted},
+		{name: "one seed that lists us is enough", seeds: seeds{joinUnlisted, joined}, members: 3, expected: ready},
+		{name: "a member that does not list us has not accepted us", seeds: seeds{down}, members: 2, asked: joinUnlisted, expected: needsMemberList},
+
 		{name: "gossip is no member list", seeds: seeds{down}, members: 2, expected: needsMemberList},
 		{name: "a seed that has heard gossip founds nothing", seeds: seeds{us, down}, members: 2, expected: needsMemberList},
 		{name: "the list of a member counts", seeds: seeds{down}, members: 2, asked: joined, expected: ready},

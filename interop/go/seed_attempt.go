@@ -86,12 +86,29 @@ func (n *Node) isOwnAddress(address string) bool {
 	})
 }
 
-// tryJoin exchanges member lists with one address. It reports joinPending when it dials, and then
-// joinConnected.
+// tryJoin exchanges member lists with one address, and checks that the node there lists us. It
+// reports joinPending when it dials, and then joinConnected.
 func (n *Node) tryJoin(to memberlist.Address, report func(joinOutcome)) joinOutcome {
 	if n.isOwnAddress(to.Addr) {
 		return joinReachedUs
 	}
+	// After a restart, the first list tells us of our own end, and the second push refutes that.
+	for range 2 {
+		if outcome := n.push(to, report); outcome != joinUnlisted {
+			return outcome
+		}
+		switch n.listingAt(to) {
+		case listedAsAlive:
+			return joinSucceeded
+		case notListed:
+			return joinUnlisted
+		}
+	}
+	return joinUnlisted
+}
+
+// push returns joinUnlisted if only the check is missing.
+func (n *Node) push(to memberlist.Address, report func(joinOutcome)) joinOutcome {
 	var conn *joinConn // Join dials on our goroutine
 	alias, undo := n.transport.divert(func(timeout time.Duration) (net.Conn, error) {
 		report(joinPending)
@@ -105,6 +122,9 @@ func (n *Node) tryJoin(to memberlist.Address, report func(joinOutcome)) joinOutc
 	})
 	defer undo()
 	_, isNameTaken, err := n.exchangeLists([]string{alias + "/" + to.Addr})
+	if conn != nil {
+		defer conn.Conn.Close()
+	}
 	if err != nil {
 		return conn.failure()
 	}
@@ -115,7 +135,10 @@ func (n *Node) tryJoin(to memberlist.Address, report func(joinOutcome)) joinOutc
 	case n.NumMembers() <= 1: // as through a proxy in front of this node
 		return joinReachedUs
 	}
-	return joinSucceeded
+	// The other side sends its list before it decides about us, and closes the stream afterwards.
+	defer context.AfterFunc(n.ctx, func() { conn.Conn.Close() })()
+	_, _ = conn.Conn.Read(make([]byte, 1)) // until then, or until memberlist's deadline
+	return joinUnlisted
 }
 
 // exchangeLists calls memberlist's Join, and also reports whether a list had our name at another
@@ -158,6 +181,9 @@ func (c *joinConn) Write(data []byte) (count int, err error) {
 	count, c.err = c.Conn.Write(data)
 	return count, c.err
 }
+
+// Close leaves the connection to tryJoin.
+func (c *joinConn) Close() error { return nil }
 
 // failure says why a join has failed. A nil connection means that the dial has.
 func (c *joinConn) failure() joinOutcome {

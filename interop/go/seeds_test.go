@@ -303,6 +303,43 @@ func TestAHolderThatListsOurNameElsewhereIsNotTakenForAPlainMember(t *testing.T)
 	})
 }
 
+// gatekeeper refuses the node b until it is opened.
+type gatekeeper struct{ isOpen atomic.Bool }
+
+func (g *gatekeeper) NotifyAlive(node *memberlist.Node) error {
+	if node.Name == "b" && !g.isOpen.Load() {
+		return errors.New("refused")
+	}
+	return nil
+}
+
+func TestANodeIsReadyOnlyOnceAMemberListsIt(t *testing.T) {
+	for bits := range 8 {
+		simulate(t, func(w *network) {
+			var gate gatekeeper
+			settings := func(c *memberlist.Config) {
+				c.EnableCompression, c.SecretKey, c.Label = bits&1 != 0, make([]byte, 8*(bits&2)), "name"[:bits&4]
+			}
+			a := w.create("a", Options{}, settings, func(c *memberlist.Config) { c.Alive = &gate })
+			w.ok(w.open(a).Set("k", "v"))
+			b := w.create("b", Options{}, settings)
+			w.staysUnready(b, seeds("a"), `list of "127.0.0.97:1", but is not listed there`)
+			gate.isOpen.Store(true)
+			w.becomesReady(b, seeds("a"))
+			w.syncsTo(w.open(b), Entry{"a", "k", "v"})
+		})
+	}
+}
+
+func TestANodeThatHasLeftIsReadyAgainAtOnce(t *testing.T) {
+	simulate(t, func(w *network) {
+		a := w.start("a", Options{})
+		w.ok(<-leaveAndStop(w.start("b", Options{}), time.Minute))
+		expect(w, []time.Duration{timeOf(func() { w.becomesReady(w.create("b", Options{}), seeds("a")) })}, 0)
+		expect(w, []bool{a.isMember("b")}, true)
+	})
+}
+
 func TestALeaveOrAShutdownEndsTheAttempts(t *testing.T) {
 	simulate(t, func(w *network) {
 		b := w.create("b", Options{})

@@ -17,6 +17,7 @@ import (
 )
 
 const (
+	streamPing       = 0
 	streamPushPull   = 6
 	streamUser       = 8
 	streamCompressed = 9
@@ -55,13 +56,14 @@ func (b *streamBuffers) encodeStream(config *memberlist.Config) ([]byte, error) 
 
 // frameStream compresses and encrypts one of memberlist's messages, as the configuration says.
 func (b *streamBuffers) frameStream(config *memberlist.Config, data []byte) ([]byte, error) {
-	data, err := compress(config, data)
+	var err error
+	if config.EnableCompression {
+		data, err = compress(data)
+	}
 	if err != nil || !encrypts(config) {
 		return data, err
 	}
-	b.sealed, err = encrypt(config, data, func(size int) []byte {
-		return be.AppendUint32(append(b.sealed[:0], streamEncrypted), uint32(size))
-	})
+	b.sealed, err = appendEncrypted(b.sealed[:0], config, data)
 	return b.sealed, err
 }
 
@@ -71,11 +73,8 @@ func pack(messageType byte, fields any) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// compress is the same for streams and packets.
-func compress(config *memberlist.Config, data []byte) ([]byte, error) {
-	if !config.EnableCompression {
-		return data, nil
-	}
+// compress uses LZW. It returns the data if that does not shrink.
+func compress(data []byte) ([]byte, error) {
 	var out bytes.Buffer
 	writer := lzw.NewWriter(&out, lzw.LSB, 8)
 	_, err := writer.Write(data)
@@ -97,14 +96,19 @@ func encrypts(config *memberlist.Config) bool {
 	return config.EncryptionEnabled() && config.GossipVerifyOutgoing
 }
 
-// encrypt puts a head before the ciphertext, and authenticates it with the label. A packet has
-// none.
-func encrypt(config *memberlist.Config, data []byte, headOf func(size int) []byte) ([]byte, error) {
-	block, err := aes.NewCipher(config.Keyring.GetPrimaryKey())
+// cipherOf returns a cipher that puts the nonce before the ciphertext.
+func cipherOf(key []byte) (cipher.AEAD, error) {
+	block, err := aes.NewCipher(key)
 	if err != nil {
 		return nil, err
 	}
-	gcm, err := cipher.NewGCMWithRandomNonce(block) // it puts the nonce before the ciphertext
+	return cipher.NewGCMWithRandomNonce(block)
+}
+
+// appendEncrypted puts the type and the length before the ciphertext, and authenticates them with
+// the label.
+func appendEncrypted(out []byte, config *memberlist.Config, data []byte) ([]byte, error) {
+	gcm, err := cipherOf(config.Keyring.GetPrimaryKey())
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +117,28 @@ func encrypt(config *memberlist.Config, data []byte, headOf func(size int) []byt
 		padding := aes.BlockSize - len(data)%aes.BlockSize
 		version, data = encryptionPadded, append(data, bytes.Repeat([]byte{byte(padding)}, padding)...)
 	}
-	head := headOf(1 + len(data) + gcm.Overhead())
-	authenticated := slices.Concat(head, []byte(config.Label))
-	return gcm.Seal(append(head, version), nil, data, authenticated), nil
+	head := be.AppendUint32([]byte{streamEncrypted}, uint32(1+len(data)+gcm.Overhead()))
+	return gcm.Seal(append(append(out, head...), version), nil, data, slices.Concat(head, []byte(config.Label))), nil
+}
+
+// decrypt is the same for packets and streams. It tries each key, and returns nil if none fits.
+func decrypt(keyring *memberlist.Keyring, buffer, data, authenticated []byte) []byte {
+	if len(data) == 0 || data[0] > encryptionUnpadded {
+		return nil
+	}
+	for _, key := range keyring.GetKeys() {
+		gcm, err := cipherOf(key)
+		if err != nil {
+			continue
+		}
+		plain, err := gcm.Open(buffer, nil, data[1:], authenticated)
+		if err != nil || len(plain) == 0 {
+			continue
+		}
+		if data[0] == encryptionPadded {
+			return plain[:max(0, len(plain)-int(plain[len(plain)-1]))]
+		}
+		return plain
+	}
+	return nil
 }

@@ -1,5 +1,6 @@
-// Sending a message on a stream of its own. memberlist's SendReliable does not serve: it waits
-// forever for a member that does not read, and its compression can push a message over the limit.
+// Sending a message on a stream of its own, for tables and for members without connections.
+// memberlist's SendReliable does not serve: it waits forever for a member that does not read, and
+// its compression can push a message over the limit.
 
 package cluster
 
@@ -55,7 +56,7 @@ func (n *Node) sendOnStream(ctx context.Context, l *lane, to memberlist.Address,
 	}
 	buffers := streamBufferPool.Get().(*streamBuffers)
 	buffers.message = e.appendTo(buffers.message[:0])
-	if !n.hold(buffers.message) {
+	if !n.hold(len(buffers.message)) {
 		releaseAll(places)
 		return ErrBusy
 	}
@@ -63,7 +64,7 @@ func (n *Node) sendOnStream(ctx context.Context, l *lane, to memberlist.Address,
 	done := make(chan error, 1)
 	go func() {
 		err := n.writeStream(l, to, buffers)
-		n.release(buffers.message)
+		n.release(len(buffers.message))
 		buffers.recycle()
 		releaseAll(places)
 		done <- err
@@ -114,7 +115,7 @@ func (n *Node) writeStream(l *lane, to memberlist.Address, buffers *streamBuffer
 	if err != nil {
 		return err
 	}
-	s, err := n.openStream(to, data)
+	s, err := n.openStream(n.ctx, to, n.config.TCPTimeout, data)
 	if err != nil {
 		return err
 	}
@@ -135,22 +136,20 @@ func (n *Node) writeStream(l *lane, to memberlist.Address, buffers *streamBuffer
 	return nil
 }
 
-// stream is a connection that we have dialed. It closes when the node shuts down.
+// stream is a connection that we have dialed. It closes when its context ends.
 type stream struct {
 	conn           net.Conn
 	forgetShutdown func() bool
 }
 
-// openStream dials, and writes the label and the data. The receiver then has TCPTimeout to react.
-func (n *Node) openStream(to memberlist.Address, data []byte) (*stream, error) {
-	conn, err := n.dial(to)
+// openStream dials, and writes the label and the data. The receiver then has the timeout to react.
+func (n *Node) openStream(ctx context.Context, to memberlist.Address, timeout time.Duration, data []byte) (*stream, error) {
+	conn, err := n.dial(ctx, to, timeout)
 	if err != nil {
 		return nil, err
 	}
-	s := &stream{conn: conn, forgetShutdown: context.AfterFunc(n.ctx, func() { conn.Close() })}
-	// A transport without deadlines can still send.
-	extendDeadline := func() { _ = conn.SetDeadline(time.Now().Add(n.config.TCPTimeout)) }
-	extendDeadline()
+	s := &stream{conn: conn, forgetShutdown: context.AfterFunc(ctx, func() { conn.Close() })}
+	extendDeadline(conn, timeout)
 	if err := memberlist.AddLabelHeaderToStream(conn, n.config.Label); err != nil {
 		s.close()
 		return nil, err
@@ -161,9 +160,21 @@ func (n *Node) openStream(to memberlist.Address, data []byte) (*stream, error) {
 			s.close()
 			return nil, err
 		}
-		extendDeadline()
+		extendDeadline(conn, timeout)
 	}
 	return s, nil
+}
+
+// openStreamWith opens a stream with one of memberlist's own messages.
+func (n *Node) openStreamWith(ctx context.Context, to memberlist.Address, timeout time.Duration, messageType byte, fields any) (*stream, error) {
+	data, err := pack(messageType, fields)
+	if err == nil {
+		data, err = new(streamBuffers).frameStream(&n.config, data)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return n.openStream(ctx, to, timeout, data)
 }
 
 func (s *stream) close() {
@@ -176,14 +187,14 @@ func (s *stream) closeAfterReceiver() {
 	s.close()
 }
 
-func (n *Node) dial(to memberlist.Address) (net.Conn, error) {
+func (n *Node) dial(ctx context.Context, to memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	switch transport := n.config.Transport.(type) {
 	case nil:
-		dialer := net.Dialer{Timeout: n.config.TCPTimeout}
-		return dialer.DialContext(n.ctx, "tcp", to.Addr)
+		dialer := net.Dialer{Timeout: timeout}
+		return dialer.DialContext(ctx, "tcp", to.Addr)
 	case memberlist.NodeAwareTransport:
-		return transport.DialAddressTimeout(to, n.config.TCPTimeout)
+		return transport.DialAddressTimeout(to, timeout)
 	default:
-		return transport.DialTimeout(to.Addr, n.config.TCPTimeout)
+		return transport.DialTimeout(to.Addr, timeout)
 	}
 }

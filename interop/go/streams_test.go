@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"context"
 	"crypto/rand"
 	"net"
 	"os"
@@ -16,6 +17,11 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
+// sendOnce sends as to a member that is known to lack connections.
+func sendOnce(ctx context.Context, n *Node, member string, payload []byte) error {
+	return n.send(ctx, member, envelope{topic: "t", payload: payload}, false)
+}
+
 func TestMemberlistReadsOurStreamsWithEverySetting(t *testing.T) {
 	for bits := range 16 {
 		simulate(t, func(w *network) {
@@ -23,7 +29,7 @@ func TestMemberlistReadsOurStreamsWithEverySetting(t *testing.T) {
 				c.EnableCompression, c.ProtocolVersion, c.BindPort = bits&1 != 0, uint8(1+bits&2), 1
 				c.SecretKey, c.Label = make([]byte, 4*(bits&4)), "my label"[:bits&8]
 			}
-			a, _ := w.start("a", Options{}, settings), w.start("b", answersAfter(0), settings)
+			a, _ := w.start("a", Options{}, settings), withoutConnections(w.start("b", answersAfter(0), settings))
 			reply, err := a.Request(w.within(time.Second), "b", "work", []byte(large))
 			w.ok(err)
 			expect(w, []string{string(reply)}, large)
@@ -46,7 +52,7 @@ func TestStreamsFollowEnableCompression(t *testing.T) {
 	for _, compresses := range []bool{false, true} {
 		simulate(t, func(w *network) {
 			setting := func(c *memberlist.Config) { c.EnableCompression = compresses }
-			a, _ := w.start("a", Options{}, quiet, setting), w.start("b", answersAfter(0), quiet, setting)
+			a, _ := w.start("a", Options{}, quiet, setting), withoutConnections(w.start("b", answersAfter(0), quiet, setting))
 			link := w.throttle("b", 0)
 			const size = 64_000
 			_, err := a.Request(w.within(time.Second), "b", "work", make([]byte, size))
@@ -59,7 +65,7 @@ func TestStreamsFollowEnableCompression(t *testing.T) {
 func TestOverlappingStreamsKeepTheirOwnBytes(t *testing.T) {
 	simulate(t, func(w *network) {
 		settings := func(c *memberlist.Config) { c.EnableCompression, c.SecretKey = false, make([]byte, 16) }
-		a, _ := w.start("a", Options{}, settings), w.start("b", answersAfter(0), settings)
+		a, _ := w.start("a", Options{}, settings), withoutConnections(w.start("b", answersAfter(0), settings))
 		w.throttle("b", time.Microsecond)
 		ctx := w.within(time.Minute)
 		var callers sync.WaitGroup
@@ -83,7 +89,7 @@ func TestAFrozenMemberTakesLittleRoomAndGivesItBack(t *testing.T) {
 			unread, _ := net.Pipe()
 			return unread
 		})
-		send := func() error { return a.Send(w.within(time.Hour), "b", "t", payload) }
+		send := func() error { return sendOnce(w.within(time.Hour), a, "b", payload) }
 		stuck := []chan error{inBackground(send), inBackground(send), inBackground(send)}
 		expect(w, []int64{a.heldBytes.Load() >> 20}, 1)
 		w.ok(a.Send(w.within(time.Second), "c", "t", payload))
@@ -154,7 +160,7 @@ func TestTheReceiverClosesAStreamFirstWithoutDelayingItsSender(t *testing.T) {
 		receivers, open := w.keepStreams()
 		for range 2 * maxClosingStreams { // each gives its place back
 			began := time.Now()
-			w.ok(a.Send(w.Context(), "b", "t", []byte(large)))
+			w.ok(sendOnce(w.Context(), a, "b", []byte(large)))
 			expect(w, []time.Duration{time.Since(began)}, 0)
 			synctest.Wait()
 			expect(w, []int32{open.Load()}, 1)
@@ -173,7 +179,7 @@ func TestStreamsThatNoReceiverClosesAreBoundedInNumberAndTime(t *testing.T) {
 		_, open := w.keepStreams()
 		for i, name := range names {
 			for range maxClosingStreamsPerMember + 1 {
-				w.ok(a.Send(w.Context(), string(name), "t", []byte(large)))
+				w.ok(sendOnce(w.Context(), a, string(name), []byte(large)))
 			}
 			synctest.Wait()
 			expect(w, []int{int(open.Load())}, min((i+1)*maxClosingStreamsPerMember, maxClosingStreams))

@@ -29,7 +29,12 @@ const (
 	inquiryOpen
 )
 
+// startInquiries waits until the node has joined. A holder that has refused the node acks its pings
+// and drops its requests, just as a plain member does.
 func (t *Table) startInquiries() {
+	if t.isJoining {
+		return
+	}
 	due := t.peers(func(p *peer) bool { return p.inquiry == inquiryDue && p.standing == unknown })
 	for _, p := range due[:min(len(due), maxInquiries-t.inquiries)] {
 		p.inquiry = inquiryOpen
@@ -51,7 +56,7 @@ func (t *Table) finishInquiry(p *peer, epoch, sentAt uint64, found standing) {
 		t.noteHolder(p)
 	case found == refusing:
 		t.noteRefusal(p, epoch, sentAt)
-	case found == ignoring && (p.standing == unknown || p.standing == unnamed):
+	case found == ignoring && !t.isJoining && (p.standing == unknown || p.standing == unnamed):
 		p.standing = ignoring
 	}
 }
@@ -94,7 +99,8 @@ func (t *Table) inquire(name string) standing {
 	return <-found
 }
 
-// knowsTables takes the place of the greeting on a connection: such a member is never ignoring.
+// knowsTables takes the place of a greeting, because tables dial no connections. Such a member is
+// never ignoring.
 func (n *Node) knowsTables(name string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -1,39 +1,15 @@
 package cluster
 
 import (
-	"context"
-	"encoding/binary"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
 const (
-	magic             = "\x89MLT"
-	envelopeVersion   = 1
-	envelopeHeadBytes = 18
-	maxTopicBytes     = 255
-	maxNameBytes      = 512
-	maxPayloadBytes   = 19 << 20 // memberlist refuses streams of over 20 MiB
-
 	earlyMessageWait = 2 * time.Second
 	maxEarlyMessages = 1024
 	maxEarlyBytes    = 20 << 20
 )
-
-const (
-	kindMessage = iota
-	kindBroadcast
-	kindNumberQuestion
-	kindNumberAnswer
-	kindRequest
-	kindStreamRequest
-	kindReply
-	kindFailure
-)
-
-var be = binary.BigEndian
 
 // Message is a message, broadcast or request that has arrived.
 type Message struct {
@@ -44,92 +20,38 @@ type Message struct {
 	Broadcast bool
 }
 
-// Send sends a message to one member: in a packet if it fits, and otherwise over a stream. In a
-// burst of packets, it waits now and then until the member has read the earlier ones.
-//
-// Success means only that the transport has taken the whole message. Unlike send() in C++, it does
-// not mean that the message has arrived, or that the member has a handler: members confirm messages
-// only on kept connections, which this package does not have. To learn that a handler has got a
-// payload, use [Node.Request] or [Node.RequestReliable].
-//
-// It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrBusy], [ErrShutdown], or the error of
-// the context or the transport. After [ErrStream] or an error of the context, the message may have
-// arrived.
-func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) (err error) {
-	if err := checkTopic(topic); err != nil {
-		return err
+// receive returns the verdict for an envelope's record, unless we do not list its sender.
+func (n *Node) receive(e envelope) (verdict byte, isListed bool) {
+	if e.kind == kindNumberQuestion || e.kind == kindNumberAnswer {
+		return verdictAccepted, true
 	}
-	if w := (&work{member: member, isSend: true}); n.beginWork(w) {
-		defer func() { n.endSend(w, err) }()
-	}
-	ctx, cancel := n.untilShutdown(ctx)
-	defer cancel()
-	return n.send(ctx, member, envelope{kind: kindMessage, topic: topic, payload: payload}, false)
-}
-
-func checkTopic(topic string) error {
-	if strings.HasPrefix(topic, tablePrefix) {
-		return fmt.Errorf("%w: topics that begin with %s are reserved", ErrInvalid, tablePrefix)
-	}
-	return checkLength("a topic", topic, maxTopicBytes)
-}
-
-func (n *Node) send(ctx context.Context, name string, e envelope, onStream bool) error {
-	if err := n.checkUsable(); err != nil {
-		return err
-	}
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if err := checkPayload(e.payload); err != nil {
-		return err
-	}
-	n.mu.Lock()
-	m := n.members[name]
-	if m == nil {
-		n.mu.Unlock()
-		return fmt.Errorf("%w: %q", ErrNoMember, name)
-	}
-	to := m.node
-	if e.kind == kindMessage && !m.listsUs && !strings.HasPrefix(e.topic, tablePrefix) {
-		n.awaitNewsOfJoin(m)
-	}
-	n.mu.Unlock()
-
-	e.sender = n.config.Name
-	if !onStream && len(e.payload) <= n.packetRoom(e.topic) {
-		return n.sendInPacket(ctx, m, &to, e)
-	}
-	return n.sendOnStream(ctx, m.lane, to.FullAddress(), e)
-}
-
-func checkPayload(payload []byte) error {
-	if len(payload) > maxPayloadBytes {
-		return fmt.Errorf("%w: a payload may have %d bytes", ErrLimit, maxPayloadBytes)
-	}
-	return nil
-}
-
-func (n *Node) receive(e envelope) {
-	if e.kind == kindNumberQuestion || e.kind == kindNumberAnswer || !n.admit(e) {
-		return
+	if !n.admit(e) {
+		return verdictAccepted, e.kind == kindBroadcast
 	}
 	switch {
-	case e.kind == kindRequest || e.kind == kindStreamRequest:
-		n.onRequest(e)
-	case e.kind == kindReply || e.kind == kindFailure:
+	case e.isRequest():
+		verdict = n.onRequest(e)
+	case e.isAnswer():
 		n.onAnswer(e)
-	case strings.HasPrefix(e.topic, tablePrefix):
+	case e.isOfTable():
 		if t := n.tableOf(e.topic); t != nil && e.kind == kindMessage {
 			t.onNews(e.sender, e.payload)
 		}
 	case n.options.OnMessage == nil:
-	case e.takesTurns:
+		verdict = verdictNoHandler
+	case e.way == inRecord:
+		// C++ holds the confirmation back until the handler's turn. Here, a handler may be waiting
+		// in Send, and two members would then wait for each other.
+		if !n.inbox.offer(n.messageOf(e)) {
+			verdict = verdictFull
+		}
+	case e.way == inPacket || e.kind == kindBroadcast:
 		n.inbox.add(n.messageOf(e))
 	default: // on the goroutine of its stream, so no full queue drops it
 		defer n.inbox.end(n.inbox.begin())
 		n.options.OnMessage(n.messageOf(e))
 	}
+	return verdict, true
 }
 
 func (n *Node) messageOf(e envelope) Message {
@@ -139,16 +61,15 @@ func (n *Node) messageOf(e envelope) Message {
 // earlyMessage has overtaken the news that its sender has joined.
 type earlyMessage struct {
 	envelope
-	arrival time.Time
+	arrivedAt time.Time
 }
 
-func (m earlyMessage) hasExpired() bool { return time.Since(m.arrival) > earlyMessageWait }
+func (m earlyMessage) hasExpired() bool { return time.Since(m.arrivedAt) > earlyMessageWait }
 
 // senderOf returns the member that has sent the envelope, or nil. It needs n.mu.
 func (n *Node) senderOf(e envelope) *member {
 	// A request waits for its sender's return, because only then is there an address to answer.
-	isRequest := e.kind == kindRequest || e.kind == kindStreamRequest
-	if m := n.former[e.sender]; m != nil && !isRequest && time.Since(m.goneAt) < formerMemberGrace {
+	if m := n.former[e.sender]; m != nil && !e.isRequest() && time.Since(m.goneAt) < formerMemberGrace {
 		return m
 	}
 	return n.members[e.sender]
@@ -163,8 +84,11 @@ func (n *Node) admit(e envelope) bool {
 		return sender != nil && n.admitBroadcast(sender, e)
 	}
 	if sender != nil {
-		sender.knowsTables = sender.knowsTables || strings.HasPrefix(e.topic, tablePrefix)
+		sender.knowsTables = sender.knowsTables || e.isOfTable()
 		return true
+	}
+	if e.way == inRecord { // its sender tries again
+		return false
 	}
 	n.early = slices.DeleteFunc(n.early, earlyMessage.hasExpired)
 	size := len(e.payload)
@@ -200,43 +124,4 @@ func (n *Node) deliverEarlyMessages() {
 			n.receive(m.envelope)
 		}
 	}
-}
-
-type envelope struct {
-	kind               byte
-	topic, key, sender string
-	number             uint64
-	payload            []byte
-
-	takesTurns bool // it has arrived in a packet, and waits in the inbox; this is not on the wire
-}
-
-func (e envelope) encode() []byte { return e.appendTo(nil) }
-
-func (e envelope) appendTo(out []byte) []byte {
-	out = append(append(out, magic...), envelopeVersion, e.kind, byte(len(e.topic)), byte(len(e.key)))
-	out = be.AppendUint16(out, uint16(len(e.sender)))
-	out = be.AppendUint64(out, e.number)
-	out = append(append(append(out, e.topic...), e.key...), e.sender...)
-	return append(out, e.payload...)
-}
-
-// decodeEnvelope expects a message that starts with the magic. The result shares no bytes with it.
-func decodeEnvelope(message []byte) (e envelope, ok bool) {
-	if len(message) < envelopeHeadBytes || message[4] != envelopeVersion {
-		return e, false
-	}
-	e.kind, e.number = message[5], be.Uint64(message[10:])
-	topic, key, sender := int(message[6]), int(message[7]), int(be.Uint16(message[8:]))
-	rest := message[envelopeHeadBytes:]
-	switch {
-	case e.kind > kindFailure, sender == 0, sender > maxNameBytes, len(rest) < topic+key+sender,
-		(topic == 0) != (e.kind == kindNumberQuestion || e.kind == kindNumberAnswer),
-		key != 0 && e.kind != kindBroadcast,
-		e.kind != kindNumberAnswer && (e.number == 0) != (e.kind == kindMessage || e.kind == kindNumberQuestion):
-		return e, false
-	}
-	e.topic, e.key, e.sender = string(rest[:topic]), string(rest[topic:][:key]), string(rest[topic+key:][:sender])
-	e.payload = slices.Clone(rest[topic+key+sender:])
-	return e, true
 }

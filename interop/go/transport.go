@@ -16,14 +16,15 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// transport lets the node see each packet before memberlist does, and lets a caller of Join take
-// the place of its dial. It passes everything else on.
+// transport lets the node see each packet and stream before memberlist does, and lets a caller of
+// Join take the place of its dial. It passes everything else on.
 type transport struct {
 	memberlist.NodeAwareTransport
 	arrived       *packetQueue
 	forMemberlist chan *memberlist.Packet
-	stopReading   func()   // of the application's transport
-	dials         sync.Map // the dial functions of open joins, by their aliases
+	streams       chan net.Conn // for memberlist
+	stopReading   func()        // of the application's transport
+	dials         sync.Map      // the dial functions of open joins, by their aliases
 }
 
 type dialFunc func(timeout time.Duration) (net.Conn, error)
@@ -31,7 +32,7 @@ type dialFunc func(timeout time.Duration) (net.Conn, error)
 // newTransport wraps the transport of a configuration. If that has none, it opens the sockets, and
 // writes a port that it has picked into the configuration, as memberlist would.
 func newTransport(config *memberlist.Config, logger *log.Logger) (*transport, error) {
-	t := &transport{forMemberlist: make(chan *memberlist.Packet), stopReading: func() {}}
+	t := &transport{forMemberlist: make(chan *memberlist.Packet), streams: make(chan net.Conn), stopReading: func() {}}
 	switch given := config.Transport.(type) {
 	case nil:
 		sockets, err := listen(config, logger)
@@ -72,6 +73,7 @@ func (t *transport) readPackets(ctx context.Context) {
 }
 
 func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.forMemberlist }
+func (t *transport) StreamCh() <-chan net.Conn           { return t.streams }
 
 // Shutdown reads to the end, because that of a NetTransport waits until its packets are taken.
 func (t *transport) Shutdown() error {

@@ -90,7 +90,9 @@ func (m *member) run(verb string, args []string) string {
 		return outcome(err)
 	case "members":
 		return strconv.Itoa(m.NumMembers())
-	case "send", "post":
+	case "post":
+		return outcome(m.Post(ctx, args[0], "news", payload(args[1], args[2])))
+	case "send":
 		return outcome(m.Send(ctx, args[0], "news", payload(args[1], args[2])))
 	case "broadcast":
 		return outcome(m.Broadcast("news", strings.Join(args[2:], ""), payload(args[0], args[1])))

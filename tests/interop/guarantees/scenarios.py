@@ -19,10 +19,6 @@ def row(title, *, live=False):
     return register
 
 
-def are_connected(a, b):
-    return a.kind == b.kind == "cpp"
-
-
 def too_large(sender):
     return "message_too_large" if sender.kind == "cpp" else "limit_exceeded"
 
@@ -56,18 +52,13 @@ def only_a_connection_repeats_what_is_lost(cluster):
     a.do(f"post b lost-packet {SMALL}")
     until("the packet is lost", lambda: b.relay.hits)
     b.relay.treat("lost-stream", cuts=1)
-    sent = a.ask(f"send b lost-stream {LARGE}")
-    until("the stream is cut", lambda: b.relay.cuts == 0)
+    a.do(f"send b lost-stream {LARGE}")
+    expect(b.relay.cuts, 0)
     b.relay.treat("lost-request", copies=0)
-    if are_connected(a, b):
-        expect(sent, "ok")
-        a.do(f"request b echo lost-request {SMALL} {PATIENT}")
-        b.relay.treat("confirmed", copies=0)
-        a.do(f"send b confirmed {SMALL}")
-        b.hears("lost-stream", "lost-request", "confirmed")
-    else:
-        expect(a.ask(f"request b echo lost-request {SMALL} 500"), "timed_out")
-        expect(b.labels(), [])
+    a.do(f"request b echo lost-request {SMALL} {PATIENT}")
+    b.relay.treat("confirmed", copies=0)
+    a.do(f"send b confirmed {SMALL}")
+    b.hears("lost-stream", "lost-request", "confirmed")
 
 
 @row("The network loses it")
@@ -94,7 +85,8 @@ def calls_to_a_crashed_member_fail(cluster):
     call = a.begin(f"request b hold m {SMALL} {PATIENT}")
     b.hears("m")
     b.kill()
-    expect(a.ask(f"send b m {LARGE}") == "ok", False)
+    for size in (LARGE, SMALL):
+        expect(a.ask(f"send b m {size}") == "ok", False)
     expect(a.result(call), "no_response" if a.kind == "cpp" else "unknown_node")
 
 
@@ -115,7 +107,7 @@ def duplicates_are_handled_only_where_the_guide_says(cluster):
     a.do(f"broadcast twice-all {SMALL}")
     b.hears("twice-all")
     a.do(f"post b twice-sent {SMALL}", f"request b echo twice-asked {SMALL} {PATIENT}")
-    expected = ["twice-all"] + ["twice-asked"] * (1 if b.kind == "cpp" else 2) + ["twice-sent"] * 2
+    expected = ["twice-all"] + ["twice-asked"] + ["twice-sent"] * (2 if a.kind == "cpp" else 1)  # Go posts on the connection
     until("the copies arrive", lambda: len(b.handled) >= len(expected))
     expect(sorted(b.labels()), expected)
 
@@ -126,8 +118,7 @@ def large_messages_arrive_once_and_on_a_connection_in_order(cluster):
     labels = numbered(20)
     a.do(*(f"post b {label} {LARGE}" for label in labels))
     b.hears(*labels)
-    order = list if are_connected(a, b) else sorted
-    expect(order(b.labels()), order(labels))
+    expect(b.labels(), labels)
 
 
 @row("Order")
