@@ -119,7 +119,7 @@ func (n *Node) sendAnswer(caller string, deadline time.Time, e envelope, mayTake
 		return err
 	}
 	o := &outgoing{envelope: e, mayTakePacket: mayTakePacket && n.fitsPacket(e)}
-	r.add(o)
+	_ = r.add(o)
 	if err := o.wait(ctx); !errors.Is(err, errBypass) {
 		return err
 	}
@@ -128,7 +128,7 @@ func (n *Node) sendAnswer(caller string, deadline time.Time, e envelope, mayTake
 	}
 	// The connection may only be slow, and the packet may be lost.
 	o = &outgoing{envelope: e, isCopy: true}
-	r.add(o)
+	_ = r.add(o)
 	_ = o.wait(ctx)
 	return nil
 }
@@ -149,7 +149,7 @@ func (n *Node) repeatLatestAnswers(ctx context.Context) {
 		if r, err := n.remoteOf(ctx, caller, nil); err == nil {
 			for _, e := range answers {
 				copies = append(copies, &outgoing{envelope: e, isCopy: true})
-				r.add(copies[len(copies)-1])
+				_ = r.add(copies[len(copies)-1])
 			}
 		}
 	}

@@ -3,7 +3,6 @@
 package cluster
 
 import (
-	"os"
 	"time"
 )
 
@@ -75,7 +74,7 @@ func (l *link) sendBatch(c *dialed) (batchResult, error) {
 	}
 	stopWatching()
 	switch {
-	case os.IsTimeout(err): // the link may have become much slower
+	case isTimeout(err): // the link may have become much slower
 		l.speed = linkSpeed{limit: minBatchLimit}
 		return 0, err
 	case err != nil:

@@ -9,7 +9,6 @@ import (
 	"io"
 	"maps"
 	"net"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -53,7 +52,7 @@ func (n *Node) sortStream(conn net.Conn) {
 	case err == nil && n.accepted.tryAcquire():
 		(&accepted{node: n, conn: conn}).serve()
 		n.accepted.release()
-	case !os.IsTimeout(err):
+	case !isTimeout(err):
 		select {
 		case n.transport.streams <- replayedConn{conn, io.MultiReader(&seen, conn)}:
 			return

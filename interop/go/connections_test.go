@@ -86,7 +86,7 @@ func TestConnectionsCarryAnySizeWithEverySetting(t *testing.T) {
 		simulate(t, func(w *network) {
 			a, _ := w.pair(func(c *memberlist.Config) {
 				c.EnableCompression, c.ProtocolVersion, c.BindPort = bits&1 != 0, uint8(1+bits&2), 1
-				c.SecretKey, c.Label = make([]byte, 4*(bits&4)), "my label"[:bits&8]
+				c.SecretKey, c.Label = make([]byte, 4*(bits&4)), strings.Repeat("x", bits/8*memberlist.LabelMaxSize)
 			})
 			streams := len(w.streamsOf("a"))
 			for _, size := range []int{2000, 0, 100, firstBatchLimit, firstBatchLimit + 1, 1 << 20} {
@@ -510,6 +510,92 @@ func TestMessagesWaitAtTheirSenderWhileTheInboxIsFull(t *testing.T) {
 	})
 }
 
+func TestAHandlerGetsItsReplyAlthoughTheInboxIsFull(t *testing.T) {
+	simulate(t, func(w *network) {
+		var handled atomic.Int64
+		a := w.start("a", answersAfter(time.Millisecond))
+		w.start("b", Options{OnMessage: func(m Message) {
+			if _, err := m.Node.Request(w.within(time.Second), "a", "work", m.Payload[:20_000]); err != nil {
+				w.Error(err)
+			}
+			time.Sleep(100 * time.Millisecond)
+			handled.Add(1)
+		}})
+		for range 40 {
+			w.ok(a.Post(w.Context(), "b", "t", make([]byte, 1<<20)))
+		}
+		w.eventually("all are handled", func() bool { return handled.Load() == 40 })
+	})
+}
+
+func TestASenderThatOwesAnAnswerIsNotToldToWait(t *testing.T) {
+	simulate(t, func(w *network) {
+		released := make(chan struct{})
+		defer close(released)
+		w.start("a", answersAfter(time.Second))
+		b := w.start("b", Options{OnMessage: func(Message) { <-released }})
+		takes := func() (count int, verdict byte) {
+			for e := (envelope{sender: "a", topic: "t", payload: make([]byte, 1<<20-2), arrival: arrival{way: inRecord}}); ; count++ {
+				if verdict, _ = b.receive(e); verdict != verdictAccepted {
+					return count, verdict
+				}
+				synctest.Wait()
+			}
+		}
+		count, verdict := takes()
+		expect(w, []int{count, int(verdict)}, 1+24, verdictFull)
+		call := w.askForWork(b, "a", large)
+		count, verdict = takes()
+		expect(w, []int{count, int(verdict)}, 256-24, verdictOverloaded)
+		w.ok(<-call)
+		_, verdict = takes()
+		expect(w, []byte{verdict}, verdictFull)
+	})
+}
+
+func TestPostsInPacketsLeaveInOrder(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, _ := w.pair()
+		withoutConnections(w.nodes[1])
+		w.learnsOf(a, "b")
+		sent := make(chan string, 1000)
+		w.drop(func(_, _ string, packet []byte) bool {
+			if _, word, isPost := bytes.Cut(packet, []byte("orderedaword")); isPost {
+				sent <- string(word)
+			}
+			return false
+		})
+		for _, word := range numbers(1000) {
+			w.ok(a.Post(w.Context(), "b", "ordered", []byte("word"+word)))
+		}
+		expect(w, []int{len(sent)}, 1000)
+		expect(w, drain(sent), numbers(1000)...)
+	})
+}
+
+func TestALostRequestIsRepeatedToAMemberThatHasJustLeft(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, _ := w.pair()
+		w.drop(func(_, _ string, packet []byte) bool { return packet != nil })
+		call := w.askForWork(a, "b", "")
+		w.nodes[1].isLeaving.Store(true)
+		a.onLeave("b")
+		w.fails(<-call, ErrLeaving)
+	})
+}
+
+func TestAMemberThatClosesAfterEachGreetingIsNotDialedWithoutEnd(t *testing.T) {
+	simulate(t, func(w *network) {
+		p := w.play(true)
+		p.step([]string{"sends"}, nil)
+		for range maxLinkFailures {
+			p.step([]string{"dials", "1"}, nil)
+			p.conn.Close()
+		}
+		w.fails(<-p.sends[0], ErrStream)
+	})
+}
+
 func TestHandlersMaySendToEachOther(t *testing.T) {
 	simulate(t, func(w *network) {
 		var ended atomic.Int64
@@ -590,9 +676,10 @@ func TestALeaveHandlesEachMessageThatItHasConfirmed(t *testing.T) {
 func TestALeaveRepeatsTheAnswersWhosePacketsMayBeLost(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, b := w.start("a", Options{}), w.start("b", answersAfter(0))
-		w.drop(func(from, _ string, packet []byte) bool { return from == "b" && bytes.Contains(packet, []byte(magic)) })
+		w.drop(func(from, _ string, packet []byte) bool {
+			return (from == "b" && bytes.Contains(packet, []byte(magic))) || (from == "a" && packet == nil) // and no repeat
+		})
 		call := w.askForWork(a, "b", "")
-		a.onLeave("b")
 		w.ok(<-leaveAndStop(b, time.Minute))
 		w.ok(<-call)
 	})

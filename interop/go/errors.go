@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"os"
 )
 
 // Errors may be wrapped, so test for them with [errors.Is].
@@ -77,10 +76,16 @@ func (g goneMeanwhile) Error() string {
 	return fmt.Sprintf("%v: %q has failed or left", ErrNoMember, g.member)
 }
 
+// isTimeout also finds the timeout in an error that a transport has wrapped.
+func isTimeout(err error) bool {
+	var timeout interface{ Timeout() bool }
+	return errors.As(err, &timeout) && timeout.Timeout()
+}
+
 // streamError matches ErrStream. It remains a net.Error, with the text of the network's error.
 type streamError struct{ error }
 
 func (e streamError) Unwrap() error        { return e.error }
 func (e streamError) Is(target error) bool { return target == ErrStream }
-func (e streamError) Timeout() bool        { return os.IsTimeout(e.error) }
+func (e streamError) Timeout() bool        { return isTimeout(e.error) }
 func (e streamError) Temporary() bool      { return e.Timeout() }

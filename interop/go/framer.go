@@ -27,8 +27,8 @@ const (
 	algorithmLZ4 = 196
 
 	labelHeader = 244
-	// memberlist's headers, and the nonce, tag and padding of its encryption.
-	wrappingBytes   = 128
+	// It covers the longest label, and also memberlist's headers with those of its encryption.
+	wrappingBytes   = 255
 	readBufferBytes = 16 << 10
 )
 

@@ -27,6 +27,8 @@ const (
 
 	maxInboxMessages = 65_536
 	maxInboxBytes    = 32 << 20
+	// With this factor, the inbox takes all that a C++ member can have queued.
+	inboxStretch = 8
 
 	timeBetweenDropWarnings = time.Minute
 )
@@ -129,22 +131,27 @@ func sizeOf(m Message) int { return len(m.Sender) + len(m.Topic) + len(m.Payload
 func (q *messageQueue) add(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.waiting) == maxInboxMessages || q.bytes+sizeOf(m) > maxInboxBytes {
+	if len(q.waiting) >= maxInboxMessages || q.bytes+sizeOf(m) > maxInboxBytes {
 		q.drops.count()
 		return
 	}
 	q.push(m)
 }
 
-// offer is for a message whose sender tries again. It leaves a quarter of the room to packets.
-func (q *messageQueue) offer(m Message) (isTaken bool) {
+// offer is for a message whose sender gets the verdict. Usually, it leaves a quarter of the room to
+// packets. If the sender must not wait, it has more room, and refuses the message beyond that.
+func (q *messageQueue) offer(m Message, mustNotWait bool) (verdict byte) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.isClosed || len(q.waiting) >= maxInboxMessages*3/4 || q.bytes+sizeOf(m) > maxInboxBytes*3/4 {
-		return false
+	maxMessages, maxBytes, refusal := maxInboxMessages*3/4, maxInboxBytes*3/4, byte(verdictFull)
+	if mustNotWait {
+		maxMessages, maxBytes, refusal = inboxStretch*maxInboxMessages, inboxStretch*maxInboxBytes, verdictOverloaded
+	}
+	if q.isClosed || len(q.waiting) >= maxMessages || q.bytes+sizeOf(m) > maxBytes {
+		return refusal
 	}
 	q.push(m)
-	return true
+	return verdictAccepted
 }
 
 func (q *messageQueue) push(m Message) {

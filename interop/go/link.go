@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"time"
 )
 
@@ -32,6 +31,7 @@ const (
 
 var (
 	errHungUp   = errors.New("the member has closed the connection without a greeting")
+	errClosed   = errors.New("the connection has closed")
 	errUnlisted = errors.New("the member does not list this node")
 )
 
@@ -176,19 +176,19 @@ func (l *link) connect() (*dialed, error) {
 		switch {
 		case acks >= l.acksNeeded(found):
 			// What cannot take a packet tries on, in case the member is merely slow.
-			if l.setReach(found); !os.IsTimeout(err) || l.isEmpty() {
+			if l.setReach(found); !isTimeout(err) || l.isEmpty() {
 				return nil, err
 			}
 		case found == lacksConnections && l.acksOverTCP(), found == packetsOnly && l.node.acks(l.to.Name):
 			l.pause(acks)
 			acks++
-		case !os.IsTimeout(err):
+		case !isTimeout(err):
 			return nil, err
 		}
-		if os.IsTimeout(err) {
+		if isTimeout(err) {
 			l.failures++
 		}
-		isOverdue := os.IsTimeout(err) && attempts > 0 && time.Since(began) >= l.node.config.TCPTimeout
+		isOverdue := isTimeout(err) && attempts > 0 && time.Since(began) >= l.node.config.TCPTimeout
 		if isOverdue || l.failures >= maxLinkFailures || attempts > 2*hangUpsOfKnownMember {
 			return nil, err
 		}
@@ -246,7 +246,7 @@ func (l *link) dial() (*dialed, error) {
 		return ok
 	})
 	switch {
-	case err != nil && !errors.Is(err, errFrame) && !os.IsTimeout(err):
+	case err != nil && !errors.Is(err, errFrame) && !isTimeout(err):
 		err = errHungUp
 	case err == nil && c.name != l.to.Name:
 		err = fmt.Errorf("the node %q has the member's address", c.name)
@@ -311,6 +311,9 @@ func (l *link) converse(c *dialed) error {
 		case time.Since(unlistedSince) >= timeToBeListed:
 			return errUnlisted
 		}
+	}
+	if !l.isEmpty() { // it counts as a failure, or a member could have us dial without end
+		return errClosed
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -261,7 +262,7 @@ func (p *port) DialTimeout(address string, timeout time.Duration) (net.Conn, err
 	to := p.reach(address, nil)
 	if to == nil {
 		time.Sleep(timeout)
-		return nil, errors.New("unreachable")
+		return nil, fmt.Errorf("unreachable: %w", os.ErrDeadlineExceeded)
 	}
 	dialer, receiver := net.Pipe()
 	ends := &pipe{from: p.name, to: to.name, dialer: dialer}

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// Larger requests and answers take the connection of the messages, so that they do not hold
-	// up the small ones.
+	// Larger requests and answers have a connection of their own, so that they do not hold up the
+	// small ones. So do messages, which wait whenever their receiver's queue is full.
 	maxPromptBytes = 16 << 10
 	// What an envelope counts for beyond its payload, so that empty ones are bounded, too.
 	outgoingOverheadBytes = 512
@@ -63,8 +63,7 @@ type outgoing struct {
 	isAwaited     bool // a Send wants its confirmation
 	isCopy        bool // of a request or an answer that has gone in a packet
 
-	done    chan error // gets one value; a request gets none for its confirmation
-	refusal error      // why add has not taken it, if so; done has the same
+	done chan error // gets one value; a request gets none for its confirmation
 
 	// The mutex of the link's remote guards the rest.
 	link       *link
@@ -84,23 +83,38 @@ type remote struct {
 	cancel context.CancelCauseFunc
 	posts  semaphore
 
-	mu           sync.Mutex // the last in the order of locks
-	prompt, bulk link
-	bytes        int // of the envelopes that have not ended
-	isGone       bool
-	hasGreeted   bool
-	reach        reach
-	dialsPause   time.Duration
-	nextDial     time.Time // unless the member is dialable
+	mu                     sync.Mutex // the last in the order of locks
+	prompt, bulk, messages link
+	bytes                  int // of the envelopes that have not ended
+	isGone                 bool
+	hasGreeted             bool
+	reach                  reach
+	dialsPause             time.Duration
+	nextDial               time.Time // unless the member is dialable
 }
 
 func newRemote(n *Node, to memberlist.Address) *remote {
 	r := &remote{node: n, to: to, posts: make(semaphore, maxPostsPerMember)}
 	r.ctx, r.cancel = context.WithCancelCause(n.ctx)
-	for _, l := range []*link{&r.prompt, &r.bulk} {
+	for _, l := range r.links() {
 		l.remote, l.channel, l.filled, l.speed.limit = r, unguessable(), make(signal, 1), firstBatchLimit
 	}
 	return r
+}
+
+func (r *remote) links() [3]*link { return [...]*link{&r.prompt, &r.bulk, &r.messages} }
+
+// owesAnswers reports whether a member has confirmed a request of ours that is still open.
+func (n *Node) owesAnswers(name string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	m := n.members[name]
+	if m == nil || m.remote == nil {
+		return false
+	}
+	m.remote.mu.Lock()
+	defer m.remote.mu.Unlock()
+	return m.remote.prompt.awaitingAnswers.Len()+m.remote.bulk.awaitingAnswers.Len() > 0
 }
 
 // remoteOf returns the member to which the payload may be sent, or why it may not.
@@ -143,10 +157,13 @@ func (l *link) bypasses(o *outgoing) bool {
 	return l.reach == packetsOnly || (l.state == linkStalled && !l.hasGreeted)
 }
 
-// add queues an envelope. Its payload is in use until it has ended or is withdrawn.
-func (r *remote) add(o *outgoing) {
+// add queues an envelope. Its payload is in use until it has ended or is withdrawn. If it ends at
+// once, add returns the same error as done.
+func (r *remote) add(o *outgoing) (err error) {
 	l := &r.bulk
-	if o.kind != kindMessage && len(o.payload) <= maxPromptBytes {
+	if o.kind == kindMessage {
+		l = &r.messages
+	} else if len(o.payload) <= maxPromptBytes {
 		l = &r.prompt
 	}
 	o.sender, o.link, o.done = r.node.config.Name, l, make(chan error, 1)
@@ -156,18 +173,19 @@ func (r *remote) add(o *outgoing) {
 	l.lastRecord++
 	o.record, o.place = l.lastRecord, l.queue.PushBack(o)
 	switch {
-	case r.isGone:
-		o.refusal = fmt.Errorf("%w: %q", ErrNoMember, r.to.Name)
-		l.end(o, o.refusal)
+	case r.isGone && !o.isCopy: // a member that leaves stays for a moment to answer repeats
+		err = fmt.Errorf("%w: %q", ErrNoMember, r.to.Name)
 	case r.bytes > maxHeldBytes:
-		o.refusal = ErrBusy
-		l.end(o, o.refusal)
+		err = ErrBusy
 	case l.bypasses(o):
-		l.end(o, errBypass)
+		err = errBypass
 		l.askForGreeting()
 	default:
 		l.wake()
+		return nil
 	}
+	l.end(o, err)
+	return err
 }
 
 // askForGreeting has the link dial the member, or send it an empty batch, unless that has lately
@@ -242,8 +260,9 @@ func (r *remote) setReach(found reach) {
 		r.dialsPause = firstPauseOfDials
 	}
 	r.nextDial = time.Now().Add(r.dialsPause)
-	r.prompt.divert()
-	r.bulk.divert()
+	for _, l := range r.links() {
+		l.divert()
+	}
 }
 
 // onGone gives the queues one more ProbeTimeout, because a member that leaves still confirms what
@@ -252,7 +271,7 @@ func (r *remote) onGone() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.isGone = true
-	for _, l := range []*link{&r.prompt, &r.bulk} {
+	for _, l := range r.links() {
 		each(&l.queue, func(o *outgoing) {
 			if o.isRequest() && o.stage == stageUnsent && !o.isRepeat {
 				l.end(o, fmt.Errorf("%w: %q", ErrNoMember, r.to.Name))

@@ -23,9 +23,9 @@ const (
 // have release 0.10.0 of it, and those that TCP has never reached. Send then succeeds once the
 // message is written. In a burst, it waits now and then until the member has read the earlier ones.
 //
-// It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrNoHandler], [ErrBusy], [ErrStream],
-// [ErrShutdown], or the error of the context or the transport. A message that has failed may have
-// arrived nevertheless.
+// It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrNoHandler], [ErrBusy], [ErrOverloaded],
+// [ErrStream], [ErrShutdown], or the error of the context or the transport. A message that has
+// failed may have arrived nevertheless.
 func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) (err error) {
 	if err := checkTopic(topic); err != nil {
 		return err
@@ -39,15 +39,18 @@ func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) (
 	if err != nil {
 		return err
 	}
-	return n.finishMessage(ctx, r.addMessage(topic, payload, true))
+	o := n.newMessage(topic, payload)
+	o.isAwaited = true
+	_ = r.add(o)
+	return n.finishMessage(ctx, o)
 }
 
-// Post is like [Node.Send], but returns once it has queued a copy of the message. It waits only
-// while 4,096 posts to that member are unconfirmed, and the context bounds only that wait. A post
-// that fails later is logged. [Node.Leave] waits for the posts, and [Node.Shutdown] drops them.
+// Post is like [Node.Send], but returns once it has queued a copy of the message. It waits only in a
+// burst, as while 4,096 posts to that member are unconfirmed, and the context bounds only that wait.
+// A post that fails later is logged. [Node.Leave] waits for the posts, and [Node.Shutdown] drops them.
 //
 // It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrBusy], [ErrShutdown], or the error of
-// the context. The message is then not sent.
+// the context or the transport. The message is then not sent.
 func (n *Node) Post(ctx context.Context, member, topic string, payload []byte) error {
 	if err := checkTopic(topic); err != nil {
 		return err
@@ -70,16 +73,20 @@ func (n *Node) Post(ctx context.Context, member, topic string, payload []byte) e
 	}
 	w := &work{member: member, isSend: true}
 	isAwaited := n.beginWork(w)
-	o := r.addMessage(topic, bytes.Clone(payload), false)
+	o := n.newMessage(topic, bytes.Clone(payload))
 	finish := func(err error) {
 		release()
 		if isAwaited {
 			n.endSend(w, err)
 		}
 	}
-	if o.refusal != nil {
-		finish(o.refusal)
-		return o.refusal
+	// Only a stream of its own would have the caller wait for a round trip.
+	if err := r.add(o); err != nil && (o.mayTakePacket || !errors.Is(err, errBypass)) {
+		ctx, cancel := n.untilShutdown(ctx)
+		defer cancel()
+		err = n.finishMessage(ctx, o)
+		finish(err)
+		return err
 	}
 	go func() {
 		err := n.finishMessage(n.ctx, o)
@@ -91,11 +98,9 @@ func (n *Node) Post(ctx context.Context, member, topic string, payload []byte) e
 	return nil
 }
 
-func (r *remote) addMessage(topic string, payload []byte, isAwaited bool) *outgoing {
+func (n *Node) newMessage(topic string, payload []byte) *outgoing {
 	e := envelope{kind: kindMessage, topic: topic, payload: payload}
-	o := &outgoing{envelope: e, mayTakePacket: r.node.fitsPacket(e), isAwaited: isAwaited}
-	r.add(o)
-	return o
+	return &outgoing{envelope: e, mayTakePacket: n.fitsPacket(e)}
 }
 
 func (n *Node) finishMessage(ctx context.Context, o *outgoing) error {

@@ -42,8 +42,11 @@ func (n *Node) receive(e envelope) (verdict byte, isListed bool) {
 	case e.way == inRecord:
 		// C++ holds the confirmation back until the handler's turn. Here, a handler may be waiting
 		// in Send, and two members would then wait for each other.
-		if !n.inbox.offer(n.messageOf(e)) {
-			verdict = verdictFull
+		verdict = n.inbox.offer(n.messageOf(e), false)
+		// A C++ member has one connection for everything, so its answer waits behind a message that
+		// we have no room for. OnMessage may be waiting for that answer.
+		if verdict == verdictFull && n.owesAnswers(e.sender) {
+			verdict = n.inbox.offer(n.messageOf(e), true)
 		}
 	case e.way == inPacket || e.kind == kindBroadcast:
 		n.inbox.add(n.messageOf(e))
