@@ -44,18 +44,21 @@ std::string target_of(const std::string& path, const serf::Tags& tags) {
            (partition.empty() ? "" : "&partition=" + url_encoded(partition));
 }
 
-Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permission) {
+Result<void> check_status(const Result<HttpAnswer>& answer, const std::string& permission) {
     if (!answer) return answer.error();
-    if (answer->status == 200) {
-        if (is_too_dense(answer->body))
-            return Error{Errc::malformed_message, "the answer has more values than Consul's do"};
-        Json parsed = Json::parse(answer->body, nullptr, false);
-        if (!parsed.is_discarded()) return parsed;
-        return Error{Errc::malformed_message, "the answer is not JSON; check CONSUL_HTTP_ADDR"};
-    }
+    if (answer->status == 200) return {};
     const std::string said = "Consul answers " + status_text(*answer);
     if (answer->status != 403) return Error{Errc::remote_error, said + "; check CONSUL_HTTP_ADDR"};
     return Error{Errc::refused_by_policy, said + "; set CONSUL_HTTP_TOKEN to a token with " + permission};
+}
+
+Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permission) {
+    if (const auto checked = check_status(answer, permission); !checked) return checked.error();
+    if (is_too_dense(answer->body))
+        return Error{Errc::malformed_message, "the answer has more values than Consul's do"};
+    Json parsed = Json::parse(answer->body, nullptr, false);
+    if (!parsed.is_discarded()) return parsed;
+    return Error{Errc::malformed_message, "the answer is not JSON; check CONSUL_HTTP_ADDR"};
 }
 
 const Json& field(const Json& object, std::string_view name) {

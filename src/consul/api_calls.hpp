@@ -20,8 +20,9 @@ std::string target_of(const std::string& path, const serf::Tags& tags);
 // `discovery_max_stale` answer from their own copy.
 inline constexpr const char* from_leader = "&leader";
 
-// Parses the body of an answer with the status 200; any other status is an error. `permission` is
-// what the token needs for the call.
+// Any status other than 200 is an error. `permission` is what the token needs for the call.
+Result<void> check_status(const Result<HttpAnswer>& answer, const std::string& permission);
+// Parses the body of an answer that passes check_status().
 Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permission);
 
 // These return null, an empty text or nullopt if there is no such field of that type.

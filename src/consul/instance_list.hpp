@@ -15,8 +15,8 @@ struct InstanceList {
     bool has_entries = false;  ///< The answer lists an instance, even if we do not offer it.
 };
 
-// `entries` must be a JSON array. Error: `malformed_message`, if an entry does not have the form
-// that Consul writes.
-Result<InstanceList> read_instances(const Json& entries, serf::ConsulHealth worst_offered);
+// Error: `malformed_message`, if `text` is not a JSON list of entries in the form that Consul
+// writes.
+Result<InstanceList> read_instances(const std::string& text, serf::ConsulHealth worst_offered);
 
 }  // namespace memberlist::consul

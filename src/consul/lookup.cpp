@@ -76,15 +76,16 @@ HttpRequest Lookup::request() const {
 }
 
 Result<InstanceList> Lookup::read(const Result<HttpAnswer>& answer) const {
-    const auto entries = json_of(answer, permission_);
-    if (!entries) return entries.error();
-    if (!entries->is_array() || !answer->index)
+    if (const auto checked = check_status(answer, permission_); !checked) return checked.error();
+    auto list = read_instances(answer->body, worst_offered_);
+    if (!list) return list;
+    if (!answer->index)
         return Error{Errc::malformed_message, "the answer is no list with an index; check CONSUL_HTTP_ADDR"};
     // Once we have seen an instance, we know that the token suffices. An empty list then means that
     // the instances have gone.
-    if (entries->empty() && answer->is_filtered && !has_seen_instance_)
+    if (!list->has_entries && answer->is_filtered && !has_seen_instance_)
         return Error{Errc::refused_by_policy, "Consul hides all instances; the token needs " + permission_};
-    return read_instances(*entries, worst_offered_);
+    return list;
 }
 
 Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answer) {
