@@ -128,6 +128,26 @@ TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches its
     CHECK(records_for(GENERATE(1U, 2U)) == 1);
 }
 
+TEST_CASE_METHOD(Bench, "a request whose packet may be lost is repeated to a member that has just left") {
+    node.request(now, {.to = member("b"),
+                       .message = envelope({CallPart::request, 2}),
+                       .mode = SendMode::automatic,
+                       .kind = Kind::request,
+                       .deadline = now + 5s,
+                       .operation = OpId{1}})
+        .value();
+    take_turn();
+    REQUIRE(host.packets == 1);
+    NodeLeft left{member("b")};
+    left.graceful = true;
+    node.on_gone(now, left);
+    greet();
+    REQUIRE(batch().records.size() == 1);
+    CHECK(batch().records.front().age.has_value());
+    confirm(StatusCode::leaving);
+    CHECK(host.finished == std::vector<std::error_code>{Errc::unknown_node});
+}
+
 TEST_CASE_METHOD(Bench, "a caller is told that we are leaving") {
     node.begin_drain(now, now + 1s, now + 1s);
     UserMessage packet{envelope({CallPart::request, 2}), {}};
