@@ -128,8 +128,7 @@ std::size_t LeaveSteps::waiting_user_messages() const {
 }
 
 bool LeaveSteps::has_backlog() const {
-    const TimePoint arrived_by = progress_.arrived_by.value_or(TimePoint::max());
-    return waiting_user_messages() > 0 || topics_.deliveries().has_any_until(arrived_by) ||
+    return waiting_user_messages() > 0 || topics_.deliveries().has_any_until(last_arrival()) ||
            topics_.has_open_posts(messaging::every_message) || topics_.has_broadcasts_to_send();
 }
 
@@ -151,8 +150,7 @@ Error LeaveSteps::result_after(std::error_code cause) const try {
     const auto add = [&](std::size_t count, std::string_view noun) {
         if (count > 0) given_up.push_back(counted(count, noun));
     };
-    const TimePoint arrived_by = progress_.arrived_by.value_or(TimePoint::max());
-    add(waiting_user_messages() + topics_.deliveries().messages_until(arrived_by), "received message");
+    add(waiting_user_messages() + topics_.deliveries().messages_until(last_arrival()), "received message");
     add(topics_.lost_posts(), "post");
     add(progress_.dropped_broadcasts + topics_.unsent_broadcasts(), "broadcast");
     if (progress_.has_lost_state)

@@ -85,6 +85,7 @@ private:
     OpId next_operation() { return operation_ = host_.reserve(); }
     void end_drain(TimePoint now);
     TimePoint expiry_of(const Waiter& waiter) const;
+    TimePoint last_arrival() const { return progress_.arrived_by.value_or(TimePoint::max()); }
     std::size_t waiting_user_messages() const;
     bool has_backlog() const;
     void end_waiters(std::error_code cause, const std::function<bool(const Waiter&)>& is_chosen = nullptr);

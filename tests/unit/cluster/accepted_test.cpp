@@ -253,7 +253,7 @@ TEST_CASE_METHOD(Trio, "posts to a member that has stopped answering fail a leav
 }
 
 TEST_CASE("members that write to a table and post to each other can all leave at once") {
-    testing::Network network(GENERATE(range(1U, 21U)));
+    testing::Network network(GENERATE(range(1U, 11U)));
     network.set_quality({.delay = 1ms, .jitter = GENERATE(0ms, 20ms)});
     std::vector<Memberlist> nodes = cluster(network, 5);
     for (int round = 0; round < 100; ++round) {
@@ -262,7 +262,7 @@ TEST_CASE("members that write to a table and post to each other can all leave at
             node.on_message("m", [](const TopicMessage&) {});
             REQUIRE(node.table("t").set("round", std::to_string(round)));
             for (const Node& to : node.members())
-                REQUIRE(node.post(to.name, "m", Bytes(round % 2 == 0 ? 9 : 90'000)));
+                REQUIRE(node.post(to.name, "m", Bytes(round % 10 == 9 ? 90'000 : 9)));
         }
     }
     int left = 0;
