@@ -55,11 +55,12 @@ tools::LineQueue& lines() {
     return *queue;
 }
 
-// Returns the function that formats the messages of complain(). error_log() replaces it.
+// Returns the function that formats the messages of complain(). error_log() replaces it. It is
+// never destroyed, because a signal or the deadline of a stop may come while the process ends.
 std::function<std::string(const std::string&, LogLevel)>& complaint_line() {
-    static std::function<std::string(const std::string&, LogLevel)> line =
-        [](const std::string& message, LogLevel) { return tools::complaint("memberlist-agent", message); };
-    return line;
+    static auto* const line = new std::function<std::string(const std::string&, LogLevel)>(
+        [](const std::string& message, LogLevel) { return tools::complaint("memberlist-agent", message); });
+    return *line;
 }
 
 }  // namespace
