@@ -65,6 +65,19 @@ private:
             expect(call.handled.empty(), "was refused, but handled");
     }
 
+    // Whether this is an event whose sender has joined through a seed that had only just started.
+    bool may_lack_clock(const Call& call) const {
+        const Run& sender = ledger_.runs[call.run];
+        return call.kind == Kind::event && sender.seed_started + ample_time > sender.started;
+    }
+    bool may_be_too_old_for_all(const Call& call) const {
+        constexpr std::ptrdiff_t event_buffer = 512;
+        const auto is_earlier = [&](const Call& any) {
+            return any.kind == Kind::event && any.time <= call.time;
+        };
+        return may_lack_clock(call) && std::ranges::count_if(ledger_.calls, is_earlier) > event_buffer;
+    }
+
     // Without faults, a call reaches each addressee that is a member from before it until after it.
     void check_arrival(const Call& call) {
         const Run& sender = ledger_.runs[call.run];
@@ -86,10 +99,8 @@ private:
                 call.to.empty() ? never : call.time + (arrives_soon ? 100ms : ample_time);
             if (!is_for_it || receiver.started + ample_time > call.time || receiver.end() < needed_until)
                 continue;
-            // Such a seed may lack the event clock, and members ignore events before their join.
-            const bool may_seem_old =
-                sender.seed_started + ample_time > sender.started && !receiver.is_founder;
-            if (call.kind == Kind::event && may_seem_old) continue;
+            // Members ignore the events from before their join, which a founder has none of.
+            if ((may_lack_clock(call) && !receiver.is_founder) || may_be_too_old_for_all(call)) continue;
             expect(was_handled_by(call, run), "has not reached " + receiver.name);
             expect(!call.error || call.kind == Kind::reliable, "has failed: " + call.error.message());
         }
@@ -108,7 +119,11 @@ private:
         const Run& run = ledger_.runs[index];
         if (run.leave_called == never) return;
         expect(run.open_leaves == 0, "has a call of leave() that has not completed once");
-        expect(run.has_left || ledger_.has_faults || !run.was_ready_at_leave, "has failed to leave");
+        const bool may_report_loss = std::ranges::any_of(ledger_.calls, [&](const Call& call) {
+            return call.run == index && may_be_too_old_for_all(call);
+        });
+        expect(run.has_left || ledger_.has_faults || !run.was_ready_at_leave || may_report_loss,
+               "has failed to leave");
         if (!run.has_left) return;
         std::uint64_t lost_posts = 0;
         for (const Call& call : ledger_.calls) {
