@@ -1,4 +1,4 @@
-// Consul, for scripts/interop consul. A module of its own, because it takes eight minutes to build.
+// Consul, for scripts/interop consul, and its client, for scripts/bench. A module of its own, because it takes eight minutes to build.
 module memberlist-interop/consul
 
 go 1.26
@@ -89,7 +89,7 @@ require (
 	github.com/grpc-ecosystem/go-grpc-middleware v1.0.1-0.20190118093823-f849b5445de4 // indirect
 	github.com/hashicorp/consul-awsauth v0.0.0-20220713182709-05ac1c5c2706 // indirect
 	github.com/hashicorp/consul-net-rpc v0.0.0-20220307172752-3602954411b4 // indirect
-	github.com/hashicorp/consul/api v1.18.1 // indirect
+	github.com/hashicorp/consul/api v1.18.1
 	github.com/hashicorp/consul/proto-public v0.2.1 // indirect
 	github.com/hashicorp/consul/sdk v0.13.0 // indirect
 	github.com/hashicorp/errwrap v1.1.0 // indirect

@@ -1,8 +1,7 @@
 // `rpc-peer payloads` has the arguments, input and output of tests/bench/live/payloads.cpp. Of its
 // tasks, members and push-pull use memberlist alone, guest uses Serf, and the echoes and service
-// use net/rpc. Our Go package does read and write, and two more echoes: package-echo and
-// uncompressed-echo. The tasks find, loop, changed-loop and record are those of lookups.cpp.
-// pool.go has the guests' counterpart.
+// use net/rpc. Our Go package does read and write, and package-echo. The tasks find, loop,
+// changed-loop and record are those of lookups.cpp. pool.go has the guests' counterpart.
 
 package main
 
@@ -111,10 +110,8 @@ func asyncEchoes(s setup) batch {
 	}
 }
 
-func packageEcho(s setup, compresses bool) operation {
-	config := s.config()
-	config.EnableCompression = compresses
-	node := must(cluster.Create(config, cluster.Options{OnRequest: map[string]cluster.Handler{
+func packageEcho(s setup) operation {
+	node := must(cluster.Create(s.config(), cluster.Options{OnRequest: map[string]cluster.Handler{
 		"echo": func(_ context.Context, request cluster.Message) ([]byte, error) { return request.Payload, nil },
 	}}))
 	if s.isCaller {
@@ -180,24 +177,23 @@ func useTable(s setup, writes bool) operation {
 }
 
 var payloadTasks = map[string]func(setup) operation{
-	"echo":              rpcEcho,
-	"package-echo":      func(s setup) operation { return packageEcho(s, true) },
-	"uncompressed-echo": func(s setup) operation { return packageEcho(s, false) },
-	"plain-echo":        rpcEcho,
-	"service":           serviceMember,
-	"guest":             serfGuest,
-	"find":              findByRole,
-	"loop":              loopOverPool,
-	"changed-loop":      loopAfterChanges,
-	"record":            recordPool,
-	"pool":              func(s setup) operation { return imitatePool(s, webRole).runSecond },
-	"mixed-pool":        func(s setup) operation { return imitatePool(s, mixedRole).runSecond },
-	"changing-pool":     func(s setup) operation { return imitatePool(s, webRole).changeMember },
-	"failing-pool":      func(s setup) operation { return imitatePool(s, webRole).failMembers },
-	"push-pull":         pushPull,
-	"members":           loopOverMembers,
-	"read":              func(s setup) operation { return useTable(s, false) },
-	"write":             func(s setup) operation { return useTable(s, true) },
+	"echo":          rpcEcho,
+	"package-echo":  packageEcho,
+	"plain-echo":    rpcEcho,
+	"service":       serviceMember,
+	"guest":         serfGuest,
+	"find":          findByRole,
+	"loop":          loopOverPool,
+	"changed-loop":  loopAfterChanges,
+	"record":        recordPool,
+	"pool":          func(s setup) operation { return imitatePool(s, webRole).runSecond },
+	"mixed-pool":    func(s setup) operation { return imitatePool(s, mixedRole).runSecond },
+	"changing-pool": func(s setup) operation { return imitatePool(s, webRole).changeMember },
+	"failing-pool":  func(s setup) operation { return imitatePool(s, webRole).failMembers },
+	"push-pull":     pushPull,
+	"members":       loopOverMembers,
+	"read":          func(s setup) operation { return useTable(s, false) },
+	"write":         func(s setup) operation { return useTable(s, true) },
 }
 
 func startTask(name string, s setup) batch {

@@ -1,12 +1,16 @@
-// live_lookups: a guest in the pool of interop/rpc-peer, driven by lookups.py and membership.py;
-// see payloads.hpp. It counts members or instances where other programs count bytes. The tasks:
+// live_lookups: a guest in the pool of interop/rpc-peer, driven by lookups.py, membership.py and
+// consul_watch.py; see payloads.hpp. It counts members or instances where other programs count
+// bytes. The tasks:
 //
 //   find           finds the living members whose role is the payload
 //   watch          as a client of Consul, watches one more service at the payload's HTTP address
+//   changes        outside a pool, waits for the next list of one service at that address
 //   loop           adds up the roles of the living members
 //   changed-loop   waits until a member has changed, and then does the same
 //   record         keeps a snapshot file at the path in the payload, and counts the living members.
 //                  At its end, it prints how many joins and failures it has read from a channel
+#include <atomic>
+#include <semaphore>
 #include <thread>
 
 #include "payloads.hpp"
@@ -22,14 +26,18 @@ using bench::Setup;
 
 constexpr Duration timeout = 10s;
 
-serf::Serf join_pool(const Setup& setup, serf::Config config) {
+serf::Serf create_guest(const Setup& setup, serf::Config config) {
     config.node.name = "guest";
     config.node.bind_host = setup.host;
     config.node.bind_port = 0;
     config.node.secret_key = setup.key;
     config.node.push_pull_interval = 0s;  // its time and memory would count toward the task
     config.node.log_level = LogLevel::warn;
-    serf::Serf node = serf::Serf::create(config).value();
+    return serf::Serf::create(config).value();
+}
+
+serf::Serf join_pool(const Setup& setup, serf::Config config) {
+    serf::Serf node = create_guest(setup, std::move(config));
     node.join({setup.address()}, timeout).value();
     return node;
 }
@@ -90,9 +98,26 @@ void record(const Setup& setup) {
     bench::repeat_on_demand([&] { return node.memberlist().member_count(); });
 }
 
+serf::Config consul_client() {
+    return serf::consul_config({.node_id = "00000000-0000-4000-8000-000000000001", .build = "1.20.1"})
+        .value();
+}
+
+void await_changes(const Setup& setup) {
+    const serf::Serf node = create_guest(setup, consul_client());
+    std::counting_semaphore<> changes(0);
+    std::atomic<std::size_t> instances = 0;
+    const auto on_change = [&](const serf::ConsulInstances& all) {
+        instances = all.size();
+        changes.release();
+    };
+    const auto watch =
+        serf::watch_service(node, {.name = "db", .on_change = on_change}, {.address = setup.payload}).value();
+    bench::repeat_on_demand([&] { return changes.try_acquire_for(timeout) ? instances.load() : 0; });
+}
+
 void watch_services(const Setup& setup) {
-    const serf::ConsulClient client{.node_id = "00000000-0000-4000-8000-000000000001", .build = "1.20.1"};
-    const serf::Serf node = join_pool(setup, serf::consul_config(client).value());
+    const serf::Serf node = join_pool(setup, consul_client());
     std::vector<std::unique_ptr<serf::ConsulWatch>> watches;
     bench::repeat_on_demand([&] {
         const std::string service = "db-" + std::to_string(watches.size());
@@ -109,6 +134,8 @@ int main(int argc, char** argv) try {
         find_by_role(setup);
     else if (setup.task == "watch")
         watch_services(setup);
+    else if (setup.task == "changes")
+        await_changes(setup);
     else if (setup.task == "loop")
         loop(setup);
     else if (setup.task == "changed-loop")

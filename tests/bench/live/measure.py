@@ -12,6 +12,7 @@ import traceback
 
 import calls
 import clusters
+import consul_watch
 import costs
 import detection
 import guest
@@ -42,6 +43,7 @@ ROWS = {
     "payloads": payloads.measure_payloads,
     "payloads-async": functools.partial(payloads.measure_payloads, part="async"),
     "payloads-tables": functools.partial(payloads.measure_payloads, part="tables"),
+    "payloads-consul": consul_watch.measure_changes,
     "guest": guest.measure_guest,
     "lookups": lookups.measure_lookups,
     "membership": membership.measure_membership,
@@ -59,8 +61,8 @@ ROWS = {
     "sizes-go": functools.partial(clusters.measure_sizes, kind="Go"),
     "many": clusters.measure_many,
 }
-# These rows repeat others with another program, and take almost as long with fewer nodes.
-NOT_QUICK = ("changes-cpp", "changes-go", "sizes-go", "lost")
+# These rows repeat others with another program, and take almost as long with fewer nodes. The last one needs Consul's modules.
+NOT_QUICK = ("changes-cpp", "changes-go", "sizes-go", "lost", "payloads-consul")
 ROW_SECONDS_MAX = 600
 GUEST_SECONDS_MAX = 500
 

@@ -74,15 +74,17 @@ def all_work() -> Iterator[Work]:
         yield Work(task, task, noise[:8192].hex().encode(), VALUE_BYTES)
 
 
-def commands(bench: Bench, task: str) -> dict[str, list]:
-    go = [bench.programs / "rpc-peer", "payloads"]
-    columns = {"C++": [bench.programs / "live_payloads", task], "Go": [*go, task]}
+def commands(bench: Bench, task: str) -> dict[str, list | dict[str, list]]:
+    """A column has one command, or one for each role."""
+    cpp, go = [bench.programs / "live_payloads", task], [bench.programs / "rpc-peer", "payloads"]
+    columns: dict[str, list | dict[str, list]] = {"C++": cpp, "Go": [*go, task]}
     if bench.release:
         version, program = bench.release
         columns[f"C++ {version}"] = [program, task]
     if task == "echo":
-        columns |= {"TCP echo": [bench.programs / "live_tcp_echo", task], "Go package": [*go, "package-echo"],
-                    "Go package, uncompressed": [*go, "uncompressed-echo"]}
+        package = [*go, "package-echo"]
+        columns |= {"TCP echo": [bench.programs / "live_tcp_echo", task], "Go asks Go": package,
+                    "Go asks C++": {"caller": package, "responder": cpp}, "C++ asks Go": {"caller": cpp, "responder": package}}
     return columns
 
 
@@ -123,15 +125,16 @@ class Program:
 class Contestant:
     """The processes that do some work with one program."""
 
-    def __init__(self, stack: contextlib.ExitStack, bench: Bench, work: Work, command: list) -> None:
-        self.stack, self.bench, self.work, self.command = stack, bench, work, command
+    def __init__(self, stack: contextlib.ExitStack, bench: Bench, work: Work, command: list | dict[str, list]) -> None:
+        self.commands = command if isinstance(command, dict) else {"caller": command, "responder": command}
+        self.stack, self.bench, self.work, self.command = stack, bench, work, self.commands["caller"]
         self.count, self.timeouts = 1, 0
         self.programs: list[Program] = []
         (bench.folder / "payload").write_bytes(work.payload)
         self.start()
 
     def launch(self, role: str, host: str, core: int) -> Program:
-        return Program(self.stack, self.bench, self.command, role, host, core)
+        return Program(self.stack, self.bench, self.commands[role], role, host, core)
 
     def start(self) -> None:
         host = f"127.{next(NETWORKS)}.0.1"
@@ -204,6 +207,11 @@ def take_turns(bench: Bench, contestants: dict[str, Contestant]) -> list[dict[st
     return [{column: contestant.run_round() for column, contestant in contestants.items()} for _ in range(rounds)]
 
 
+def figures_of(turns: list[dict[str, float]], column: str, contestant: Contestant) -> dict[str, object]:
+    return {"cpu": figure("µs", [1e6 * turn[column] for turn in turns]), "ratio": figure("", [turn[column] / turn["Go"] for turn in turns]),
+            "calls": len(turns) * contestant.count, "timeouts": contestant.timeouts}
+
+
 def measure_payloads(bench: Bench, part: str = "") -> dict[str, dict]:
     """Measures each work with new processes. A ratio compares a round with Go's in the same turn."""
     figures: dict[str, dict] = {}
@@ -216,8 +224,5 @@ def measure_payloads(bench: Bench, part: str = "") -> dict[str, dict]:
             contestants = {column: kind(stack, bench, work, command) for column, command in commands(bench, work.task).items()}
             turns = take_turns(bench, contestants)
         for column, contestant in contestants.items():
-            figures.setdefault(column, {"payloads": {}})["payloads"][work.name] = {
-                "cpu": figure("µs", [1e6 * turn[column] for turn in turns]),
-                "ratio": figure("", [turn[column] / turn["Go"] for turn in turns]),
-                "calls": len(turns) * contestant.count, "timeouts": contestant.timeouts}
+            figures.setdefault(column, {"payloads": {}})["payloads"][work.name] = figures_of(turns, column, contestant)
     return figures

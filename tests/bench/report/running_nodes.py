@@ -64,8 +64,8 @@ Other programs take these multiples of the peer's time:
 
 Each end is a process on one core, with the default allocator. The nodes use `own_cluster()` with AES-256, without periodic push/pulls. One
 blocking caller sends records of orders over loopback, and compares each reply with its request. `net/rpc` uses one TLS connection, and does
-not compress. The TCP echo shows the limit: it only encrypts, with AES-256-GCM on a blocking socket. [Our Go package](../interop/go/README.md)
-runs with and without `EnableCompression`. The members do not change during the loop. The table is that of a single node, and its values have
+not compress. The TCP echo shows the limit: it only encrypts, with AES-256-GCM on a blocking socket. The Go members have
+[our Go package](../interop/go/README.md). The members do not change during the loop. The table is that of a single node, and its values have
 32 bytes.
 
 After a warm-up, the programs take {rounds} turns. The figures are medians of the times, and of each turn's ratios. Wake-ups make up much of a
@@ -157,13 +157,14 @@ MEMBERSHIP_LINES = {
     "join": "starting and joining, with a channel and a snapshot file",
     "failures": "1,000 failures at once, with the same",
 }
-PAYLOAD_ROWS = ("payloads", "payloads-async", "payloads-tables")
+PAYLOAD_ROWS = ("payloads", "payloads-async", "payloads-tables", "payloads-consul")
 # For each work: what it is, and the peer.
 PAYLOAD_LINES = {
     **{size: (f"echo of JSON, {size}", "`net/rpc`") for size in ("100 B", "1 kB", "4 kB", "64 kB", "1 MB")},
     "64 kB, plain": ("echo of JSON, 64 kB, `compression = none`", "`net/rpc`"),
     **{f"{size}, async": (f"echo of JSON, {size}, 64 at a time", "`net/rpc`") for size in ("100 B", "4 kB")},
     "service": ("a service: ten members, JSON of 4 to 300 kB, rolling restarts", "`net/rpc`"),
+    "consul": ("a watch of Consul: one of 2,000 instances changes", "`consul/api`"),
     "push-pull": ("push/pull, 1 MB of random bytes", "Go's `Join()`"),
     "members": ("loop over `snapshot()`, 1,000 members", "Go's `Members()`"),
     "read": ("table of 10,000 entries: `entries(key)`", "our Go package"),
@@ -316,7 +317,8 @@ COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "lost": (LOST, L
 # What the manual calls the figures of a row, if not by the row's name.
 SUBJECTS = {"messages": "floods of messages", "start": "the time to start", "steps": "the longest step", "rest": "idle nodes",
             "table": "private memory", "many": "2,000 nodes", "detection": "detection time", "lost": "lost hosts",
-            "payloads": "requests and members", "payloads-tables": "reading and writing a table", "guest": "a guest among Serf members",
+            "payloads": "requests and members", "payloads-tables": "reading and writing a table", "payloads-consul": "a watch of Consul",
+            "guest": "a guest among Serf members",
             "lookups": "finding members", "membership": "loops, joins and failures", "costs": "large inputs",
             "requests": "rates of requests", "tables": "tables beside chitchat", "changes": "joins and leaves", "sizes": "idle nodes"}
 
