@@ -106,7 +106,8 @@ func (n *Node) answer(request envelope, s *served, reply []byte, err error) {
 	}
 }
 
-// sendAnswer sends an answer that is to be confirmed. It may wait until the deadline, if that is not zero.
+// sendAnswer sends an answer that is to be confirmed. It may wait until the deadline, if that is
+// not zero.
 func (n *Node) sendAnswer(caller string, deadline time.Time, e envelope, mayTakePacket bool) error {
 	ctx := n.ctx
 	if !deadline.IsZero() {

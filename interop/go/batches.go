@@ -29,7 +29,8 @@ type sentBatch struct {
 	pieceBytes int
 }
 
-// onGreeting acts on a restart. The new process cannot tell whether the old one has got an envelope.
+// onGreeting acts on a restart. The new process cannot tell whether the old one has got an
+// envelope.
 func (l *link) onGreeting(bootID uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,7 +103,8 @@ func (l *link) compressionOf(c *dialed, b sentBatch) compression {
 	return withLZW
 }
 
-// takeBatch copies the envelopes under the lock, because their callers may withdraw them at any time.
+// takeBatch copies the envelopes under the lock, because their callers may withdraw them at any
+// time.
 func (l *link) takeBatch(c *dialed, buffers *streamBuffers) (b sentBatch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

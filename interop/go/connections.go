@@ -123,7 +123,8 @@ func (a *accepted) write(appendFrame func([]byte) []byte) error {
 	return err
 }
 
-// canContinue reports whether only the first record continues an envelope, and the one that we have.
+// canContinue reports whether only the first record continues an envelope, and the one that we
+// have.
 func (a *accepted) canContinue(b batch) bool {
 	for i, r := range b.records {
 		continues := i == 0 && a.begun != nil && a.begun.number == r.number &&

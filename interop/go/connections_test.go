@@ -661,7 +661,8 @@ func TestALeaveHandlesEachMessageThatItHasConfirmed(t *testing.T) {
 	simulate(t, func(w *network) {
 		s := &service{delay: 20 * time.Millisecond}
 		a, b := w.start("a", Options{}, quiet), w.start("b", s.options())
-		w.drop(func(_, to string, packet []byte) bool { return to == "a" && packet != nil }) // a does not hear of it
+		// The sender does not hear of the leave.
+		w.drop(func(_, to string, packet []byte) bool { return to == "a" && packet != nil })
 		left, confirmed := make(chan error, 1), 0
 		for ; a.Send(w.within(time.Second), "b", "t", nil) == nil; confirmed++ {
 			if time.Sleep(10 * time.Millisecond); confirmed == 100 {
@@ -677,7 +678,8 @@ func TestALeaveRepeatsTheAnswersWhosePacketsMayBeLost(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, b := w.start("a", Options{}), w.start("b", answersAfter(0))
 		w.drop(func(from, _ string, packet []byte) bool {
-			return (from == "b" && bytes.Contains(packet, []byte(magic))) || (from == "a" && packet == nil) // and no repeat
+			// The answer is lost, and no repeat gets through.
+			return (from == "b" && bytes.Contains(packet, []byte(magic))) || (from == "a" && packet == nil)
 		})
 		call := w.askForWork(a, "b", "")
 		w.ok(<-leaveAndStop(b, time.Minute))

@@ -299,7 +299,8 @@ func (o *outgoing) withdraw() {
 	o.link.end(o, context.Canceled)
 }
 
-// checkForRestart has the link find out whether the process that has confirmed a request still runs.
+// checkForRestart has the link find out whether the process that has confirmed a request still
+// runs.
 func (o *outgoing) checkForRestart() {
 	o.link.mu.Lock()
 	defer o.link.mu.Unlock()

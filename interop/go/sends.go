@@ -23,9 +23,9 @@ const (
 // have release 0.10.0 of it, and those that TCP has never reached. Send then succeeds once the
 // message is written. In a burst, it waits now and then until the member has read the earlier ones.
 //
-// It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrNoHandler], [ErrBusy], [ErrOverloaded],
-// [ErrStream], [ErrShutdown], or the error of the context or the transport. A message that has
-// failed may have arrived nevertheless.
+// It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrNoHandler], [ErrBusy],
+// [ErrOverloaded], [ErrStream], [ErrShutdown], or the error of the context or the transport. A
+// message that has failed may have arrived nevertheless.
 func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) (err error) {
 	if err := checkTopic(topic); err != nil {
 		return err
@@ -45,9 +45,10 @@ func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) (
 	return n.finishMessage(ctx, o)
 }
 
-// Post is like [Node.Send], but returns once it has queued a copy of the message. It waits only in a
-// burst, as while 4,096 posts to that member are unconfirmed, and the context bounds only that wait.
-// A post that fails later is logged. [Node.Leave] waits for the posts, and [Node.Shutdown] drops them.
+// Post is like [Node.Send], but returns once it has queued a copy of the message. It waits only in
+// a burst, as while 4,096 posts to that member are unconfirmed, and the context bounds only that
+// wait. A post that fails later is logged. [Node.Leave] waits for the posts, and [Node.Shutdown]
+// drops them.
 //
 // It fails with [ErrInvalid], [ErrLimit], [ErrNoMember], [ErrBusy], [ErrShutdown], or the error of
 // the context or the transport. The message is then not sent.

@@ -61,7 +61,8 @@ ROWS = {
     "sizes-go": functools.partial(clusters.measure_sizes, kind="Go"),
     "many": clusters.measure_many,
 }
-# These rows repeat others with another program, and take almost as long with fewer nodes. The last one needs Consul's modules.
+# These rows repeat others with another program, and take almost as long with fewer nodes. The last
+# one needs Consul's modules.
 NOT_QUICK = ("changes-cpp", "changes-go", "sizes-go", "lost", "payloads-consul")
 ROW_SECONDS_MAX = 600
 GUEST_SECONDS_MAX = 500

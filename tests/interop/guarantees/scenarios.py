@@ -107,7 +107,8 @@ def duplicates_are_handled_only_where_the_guide_says(cluster):
     a.do(f"broadcast twice-all {SMALL}")
     b.hears("twice-all")
     a.do(f"post b twice-sent {SMALL}", f"request b echo twice-asked {SMALL} {PATIENT}")
-    expected = ["twice-all"] + ["twice-asked"] + ["twice-sent"] * (2 if a.kind == "cpp" else 1)  # Go posts on the connection
+    # Go posts on the connection, which duplicates nothing.
+    expected = ["twice-all"] + ["twice-asked"] + ["twice-sent"] * (2 if a.kind == "cpp" else 1)
     until("the copies arrive", lambda: len(b.handled) >= len(expected))
     expect(sorted(b.labels()), expected)
 
