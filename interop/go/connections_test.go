@@ -21,7 +21,7 @@ import (
 
 // service notes the first word of each message and request, and echoes requests.
 type service struct {
-	delay time.Duration
+	delay atomic.Int64
 	mu    sync.Mutex
 	words []string
 }
@@ -32,7 +32,7 @@ func (s *service) options() Options {
 		s.mu.Lock()
 		s.words = append(s.words, string(word))
 		s.mu.Unlock()
-		time.Sleep(s.delay)
+		time.Sleep(time.Duration(s.delay.Load()))
 	}
 	echo := func(_ context.Context, m Message) ([]byte, error) { note(m); return m.Payload, nil }
 	return Options{OnMessage: note, OnRequest: map[string]Handler{"work": echo}}
@@ -245,7 +245,7 @@ func TestRequestsSurviveLostPacketsAndRunOnce(t *testing.T) {
 func TestTheRepeatOfASlowRequestRunsNoSecondHandler(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, s := w.pair()
-		s.delay = 5 * time.Second
+		s.delay.Store(int64(5 * time.Second))
 		w.drop(func(from, _ string, packet []byte) bool { return from == "b" && packet != nil })
 		w.echoes(a, "b", []byte("slow"))
 		expect(w, s.handled(), "slow")
@@ -281,7 +281,10 @@ func TestARepeatThatMayHaveBeenForgottenIsNotHandled(t *testing.T) {
 		for i := range uint64(20_000) {
 			request(6+2*i, time.Time{})
 		}
-		expect(w, []bool{m.bytes <= maxAnswerMemoryBytes, len(m.requests) < 20_000}, true, true)
+		m.mu.Lock()
+		isBounded := m.bytes <= maxAnswerMemoryBytes && len(m.requests) < 20_000
+		m.mu.Unlock()
+		expect(w, []bool{isBounded}, true)
 		time.Sleep(2 * answerMemoryTime)
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -302,7 +305,7 @@ func TestARestartFailsOnlyWhatTheOldProcessMayHaveGot(t *testing.T) {
 		simulate(t, func(w *network) {
 			a, old := w.pair()
 			w.learnsOf(a, "b")
-			old.delay = 40 * time.Second
+			old.delay.Store(int64(40 * time.Second))
 			open := w.askForWork(a, "b", large)
 			if isSilent {
 				w.cutStreamsOf("b")

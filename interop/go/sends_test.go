@@ -18,7 +18,7 @@ import (
 func TestABurstOfRequestsIsAnswered(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, s := w.pair()
-		s.delay = time.Millisecond
+		s.delay.Store(int64(time.Millisecond))
 		w.echoes(a, "b", []byte(large))
 		var callers sync.WaitGroup
 		for _, word := range numbers(3000) {
@@ -36,7 +36,7 @@ func TestABurstOfRequestsIsAnswered(t *testing.T) {
 func TestMessagesWaitAtTheirSenderWhileTheInboxIsFull(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, s := w.pair()
-		s.delay = time.Second
+		s.delay.Store(int64(time.Second))
 		for _, word := range numbers(40) {
 			w.ok(a.Post(w.Context(), "b", "t", padded(word, 1<<20)))
 		}
@@ -197,7 +197,8 @@ func TestANewcomersMessageWaitsUntilItsReceiverListsIt(t *testing.T) {
 
 func TestALeaveHandlesEachMessageThatItHasConfirmed(t *testing.T) {
 	simulate(t, func(w *network) {
-		s := &service{delay: 20 * time.Millisecond}
+		s := &service{}
+		s.delay.Store(int64(20 * time.Millisecond))
 		a, b := w.start("a", Options{}, quiet), w.start("b", s.options())
 		// The sender does not hear of the leave.
 		w.drop(func(_, to string, packet []byte) bool { return to == "a" && packet != nil })
