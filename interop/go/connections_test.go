@@ -216,6 +216,17 @@ func TestMessagesArriveOnceAndInOrderThroughBreaks(t *testing.T) {
 	})
 }
 
+func TestAMessageBeginsAgainIfItsConnectionBreaksBetweenPieces(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, s := w.pair()
+		var writes atomic.Int64
+		writes.Store(4) // the second piece breaks it
+		w.shapeStreamsTo("b", func(conn net.Conn) net.Conn { return fragileConn{conn, &writes} })
+		w.ok(a.Send(w.Context(), "b", "t", padded("whole", 1<<20)))
+		expect(w, s.handled(), "whole")
+	})
+}
+
 func TestARefusalIsRepeatedIfItsConfirmationIsLost(t *testing.T) {
 	simulate(t, func(w *network) {
 		_, b := w.start("a", Options{}), w.start("b", Options{})
@@ -403,7 +414,9 @@ func TestRequestsGoOnInPacketsIfTCPIsCutLater(t *testing.T) {
 		w.blockTCP()
 		stuck := w.askForWork(a, "b", "stuck")
 		w.echoes(a, "b", []byte("behind"))
-		w.fails(a.Send(w.Context(), "b", "t", []byte("unconfirmed")), ErrStream)
+		for range 2 { // the second knows that TCP does not get through
+			w.fails(a.Send(w.Context(), "b", "t", []byte("unconfirmed")), ErrStream)
+		}
 		w.fails(<-stuck, ErrStream)
 		w.ok(a.Post(w.Context(), "b", "t", []byte("posted")))
 		time.Sleep(time.Second)
@@ -419,6 +432,17 @@ func TestAnAnswerTakesAPacketIfOnlyItsDirectionIsBlocked(t *testing.T) {
 			expect(w, []bool{timeOf(func() { w.echoes(a, "b", nil) }) < time.Second}, true)
 			time.Sleep(time.Second)
 		}
+	})
+}
+
+func TestAnAnswerWhosePacketIsLostTakesTheLateConnection(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, _ := w.pair()
+		w.drop(func(from, _ string, _ []byte) bool { return from == "b" })
+		call := w.askForWork(a, "b", "")
+		time.Sleep(time.Second)
+		w.drop(nil)
+		w.ok(<-call)
 	})
 }
 
